@@ -207,7 +207,8 @@ const inBlocks = count => `${number(count)} block${count === 1 ? '' : 's'}`;
 function headline() {
   const epoch = shownEpoch();
   if (state.network.height && !shownSubnet()) return 'This network has no subnet yet';
-  if (!epoch) return state.isLoading ? 'Loading …' : 'Rewards start with the next epoch';
+  if (!epoch && state.isLoading) return 'Loading …';
+  if (!epoch) return shownSubnet()?.next_epoch ? 'Rewards start with the next epoch' : 'This subnet runs no epochs';
 
   const paid = minersOf(epoch).filter(miner => miner.mined > 0 && !miner.withheld);
   if (!paid.length) return `No miner earned a reward in epoch ${epoch.index}`;
@@ -225,7 +226,9 @@ function showStatus() {
   const time = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
   const wait = production === 'interval' && !problem ? time : inBlocks(left);
   const question = subnet?.question ? `“${subnet.question}”` : 'questions.';
-  setText($('#about'), height && !subnet ? 'Create one with “taonet subnets create”.'
+  const advice = state.network.dev || state.network.remote ? 'Create one with “taonet subnets create”.'
+    : 'To start with your own, run “taonet up --preset mainnet --setup FILE”.';
+  setText($('#about'), height && !subnet ? advice : subnet && !subnet.next_epoch ? 'Without epochs, nobody is paid.'
     : `Miners answer ${question} Validators score them, and higher weights earn more alpha (α).`);
   setText($('#headline'), headline());
   setText($('#market-note'), subnet?.note ?? '');
@@ -242,7 +245,7 @@ function showLag() {
   const blocks = state.isLoading || loaded.height < dueHeight ? state.network.height - loaded.height : 0;
   const lag = isWaiting ? 'Waiting for the network'
     : state.network.notice?.stopped ? 'Chain stopped' : blocks > 0 && `${inBlocks(blocks)} behind`;
-  const [text, className] = !follows ? ['Live', ''] : lag ? [lag, 'behind']
+  const [text, className] = shownBlock() < state.network.height ? ['Live', ''] : lag ? [lag, 'behind']
     : state.network.production === 'manual' ? ['Paused', 'paused'] : ['Live', ''];
   setText(setAttributes($('#follow'), { 'aria-pressed': follows, class: className }), text);
 }

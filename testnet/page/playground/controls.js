@@ -51,6 +51,11 @@ function numberField(field, name, accept) {
   };
   field.parentElement.addEventListener('input', forget);
   addEventListener('hashchange', forget);
+  $('#reset').addEventListener('click', () => {
+    isTyping = false;
+    forget();
+    show(shown);
+  });
 
   const read = async () => {
     isTyping = false;
@@ -59,7 +64,8 @@ function numberField(field, name, accept) {
     if (request !== own) return;
 
     request = undefined;
-    setText(refusal, problem ?? '');
+    const label = field.ariaLabel ?? field.labels[0].textContent.trim();
+    setText(refusal, problem?.replace(`“${name}”`, `“${label}”`) ?? '');
     show(problem ? shown : inputs[name].value);
     if (!problem) accept(shown);
   };
@@ -132,9 +138,11 @@ async function ask({ view, query }) {
   try {
     const options = { headers: { authorization: 'Bearer playground' }, signal: AbortSignal.timeout(ANSWER_TIME_MS) };
     const { error, ...answer } = await (await fetch(`api/${view}?${query}`, options)).json();
-    return error ? { problem: `${error.sentence.replace(/^./, one => one.toUpperCase())}. ${error.remedy}` } : answer;
+    if (!error) return answer;
+    const problem = `${error.sentence.replace(/^./, one => one.toUpperCase())}. ${error.remedy}`;
+    return { problem: problem.replace(/`([^`]*)`/g, '“$1”') };
   } catch {
-    return { problem: 'The playground is not responding. Run `taonet playground` and reload this page.' };
+    return { problem: 'The playground is not responding. Run “taonet playground” and reload this page.' };
   }
 }
 
@@ -178,6 +186,9 @@ for (const link of all('nav a')) {
     if (link.ariaCurrent !== 'true' || $('#problem').textContent) location.hash = link.hash;
   };
 }
+
+// A field must not lose the focus to this link, because that would enter the number that is being typed.
+$('#reset').onmousedown = event => event.preventDefault();
 
 // A tab leads back to the last valid settings of its view.
 addEventListener('hashchange', ({ oldURL }) => {

@@ -48,7 +48,9 @@ function indexed({ cells, ...epoch }) {
     (epoch.neurons[from].cells ??= [])[to] = { weight, clipped, bond };
     epoch.neurons[to].rated = true;
   }
+  const validated = sum(epoch.neurons.map(neuron => neuron.emission - neuron.mined));
   for (const neuron of epoch.neurons) {
+    neuron.paidShare = (neuron.emission - neuron.mined) / validated || 0;
     neuron.colour = colourOf(neuron.uid);
     neuron.validates = epoch.validators.includes(neuron.hotkey);
   }
@@ -241,13 +243,15 @@ const PANELS = {
     hint: 'New TAO per block, by default split by moving price.',
     // A report has no “Why?” that could explain the gate.
     remark: () => source.run ? aboutShares()
-      : 'Under runtime 495, the emission gate then shifts TAO from cheaper subnets to more expensive ones.',
+      : state.network.runtime >= 495 ? 'The emission gate then shifts TAO from cheaper subnets to more expensive ones.'
+        : '',
     needs: () => [state.network, state.netuid],
     data() {
       const total = sum(state.network.subnets.map(subnet => subnet.emission));
       return state.network.subnets.map(({ netuid, name, price, moving_price: moving, emission }) => ({
         name: `${netuid} ${name}`, text: tao(emission), share: emission / total,
-        note: `price ${alphaPrice(price)}${moving === undefined ? '' : `, moving ${alphaPrice(moving)}`}`,
+        note: price === undefined ? 'no price in this block'
+          : `price ${alphaPrice(price)}${moving === undefined ? '' : `, moving ${alphaPrice(moving)}`}`,
         isCurrent: netuid === state.netuid, click: () => chooseSubnet(netuid),
       }));
     },
@@ -259,7 +263,7 @@ const PANELS = {
     data: () => (state.range ? state.marks : state.marks.toReversed())
       .map(mark => ({ name: `Block ${number(mark.block)}`, note: mark.text, click: () => openMark(mark) })),
   },
-  dividends: overEpochs('Dividends', 'Each validator’s share of validator emissions.', 'dividends', isValidator),
+  dividends: overEpochs('Dividends', 'Each validator’s share of validator emissions.', 'paidShare', isValidator),
   validator_trust: overEpochs('Vtrust', 'The part of each validator’s weights that was not clipped.',
     'validator_trust', isValidator),
   incentive: overEpochs('Incentive', 'Each miner’s share of miner emissions.', 'incentive', isMiner),
@@ -321,7 +325,7 @@ function showHeader() {
   setText($('#title'), id ?? '');
   setText($('#height'), id || height ? number(height) : '–');
   setText($('#price-label'), asPresent('Alpha price'));
-  setText($('#price'), subnet ? alphaPrice(subnet.price) : '–');
+  setText($('#price'), subnet?.price === undefined ? '–' : alphaPrice(subnet.price));
   setOptions($('#subnet'), subnets.map(({ netuid, name }) => [netuid, `${netuid} ${name}`]));
   if ($('#subnet').value !== String(state.netuid)) $('#subnet').value = state.netuid;
   const [min, max] = state.range ?? [state.epochs[0]?.block ?? 0, state.blocks.at(-1)?.height ?? height];
@@ -369,11 +373,13 @@ function showNodes() {
   };
   const parts = [...links.map(ofLink), ...nodes.map(ofNode)];
   const canCut = controls.includes('net link _ _ --cut');
-  const offered = parts.filter(({ command }) => dev && (canCut || !command.endsWith('--cut')));
+  // The story scrolls the page, perhaps until a node lies under the pointer.
+  const isActive = dev && !story;
+  const offered = parts.filter(({ command }) => isActive && (canCut || !command.endsWith('--cut')));
   // The second click of a double click would undo the first, or get in its way.
   offered.forEach(part => part.click = event => event?.detail > 1 || act(part.command));
 
-  let hint = dev ? `Select ${canCut ? 'a link to cut it, or ' : ''}a node to kill it.` : '';
+  let hint = isActive ? `Select ${canCut ? 'a link to cut it, or ' : ''}a node to kill it.` : '';
   setButtons($('#nodes'), parts, part => part.create(), (group, { status, label, note, command, click }) => {
     if (click) label += `. Runs: taonet ${command}`;
     setAttributes(group, { class: status, role: click ? 'button' : 'img', 'aria-label': label });

@@ -62,13 +62,13 @@ function networkAt(height) {
     return { from, to, state: isCut ? 'cut' : stopped.includes(from) || stopped.includes(to) ? 'down' : 'open' };
   };
   return {
-    id: report.scenario, height, participants,
+    id: report.scenario, height, participants, runtime: recording.runtime,
     nodes: heights.map(({ name, points }) =>
       ({ name, height: valueAt(points, height) ?? 0, state: stopped.includes(name) ? 'stopped' : 'running' })),
     links: nodeNames.flatMap((from, index) => nodeNames.slice(index + 1).map(to => link(from, to))),
     subnets: subnets.map(({ netuid, name, price, emission, last_block: last }) => {
-      const now = points => height <= last && valueAt(points, height) || 0;
-      return { netuid, name, price: now(price), emission: now(emission) };
+      const now = points => height <= last ? valueAt(points, height) : undefined;
+      return { netuid, name, price: now(price), emission: now(emission) ?? 0 };
     }),
   };
 }
@@ -109,4 +109,6 @@ const usual = [...factPanels(), ...subnets.length ? USUAL_PANELS : [], ...nodeNa
 new Set(plots.length ? plots : usual).forEach(name => addPanel(name));
 if (recording.marks.length) addPanel('events', $('#side'));
 $('#panels section')?.classList.add('first');
-choose({ netuid: forked ?? state.netuid, cursor: report.height, range: [0, report.height] });
+const starts = [...subnets.map(({ price }) => price[0]?.[0] ?? 0), ...recording.marks.map(mark => mark.block)];
+const firstBlock = subnets.length ? smallest(starts) : 0;
+choose({ netuid: forked ?? state.netuid, cursor: report.height, range: [firstBlock, report.height] });

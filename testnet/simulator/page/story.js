@@ -31,12 +31,17 @@ function startStory() {
   const none = state.isLoading ? NOT_LOADED : NO_STORY;
   story = { epoch, steps: structuredClone(epoch?.story.steps ?? none), cursor: state.cursor, none };
   if (epoch) {
+    const { index = epoch.index } = shownEpoch() ?? {};
+    if (index !== epoch.index) {
+      story.steps[0][2].unshift(`Epoch ${index} has no walkthrough, so these steps explain epoch ${epoch.index}.`);
+    }
     story.steps.at(-1)[2].push(...question(epoch, epoch.neurons[epoch.story.uid]));
     // Nodes forget old blocks, perhaps before the reader reaches the last step. An error shows when it is opened.
     source.explain(epoch, `neuron ${epoch.story.uid}`).catch(() => {});
   }
   $('#story').hidden = false;
   showStep(0);
+  render();
 }
 
 function showStep(index) {

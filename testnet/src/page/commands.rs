@@ -155,18 +155,27 @@ fn check(line: &str, is_dev: bool) -> Result<(), ApiError> {
     let line = line.strip_prefix(CONFIRMED).filter(is_trade).unwrap_or(line);
 
     let is_in = |patterns: &[&str]| patterns.iter().any(|pattern| matches_pattern(line, pattern));
-    let refusal = |sentence| {
-        ApiError::named(Code::PolicyViolation, ErrorName::NotAllowed, sentence, "Run it in a shell.")
-    };
+    let refusal =
+        |sentence, remedy| ApiError::named(Code::PolicyViolation, ErrorName::NotAllowed, sentence, remedy);
 
     if is_in(&controls::all()) {
         if !is_dev {
             return Err(refusal(
                 "this view can only modify a development network running on the same computer",
+                "Run it in a shell.",
             ));
         }
     } else if !is_in(&READS) {
-        return Err(refusal("this command, or a value in it, is not allowed here"));
+        // If only the values of a known command do not fit, the user has typed one into a field.
+        let is_meant =
+            |pattern: &str| pattern.split_once('_').is_some_and(|(start, _)| line.starts_with(start));
+        if READS.into_iter().chain(controls::all()).any(is_meant) {
+            return Err(refusal(
+                "a value here cannot have a sign, a space or a special character",
+                "Write it as one word, such as 1000 or 0.5.",
+            ));
+        }
+        return Err(refusal("this command is not allowed here", "Run it in a shell."));
     }
 
     Ok(())

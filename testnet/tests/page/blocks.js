@@ -297,7 +297,7 @@ describe('the Blocks view', () => {
     await shows('#narration', /seven nodes.*any five/);
     await page.press('#seed', 'ControlOrMeta+a');
     await page.keyboard.type('4,2\n');
-    await shows('article [role=alert]', '`4,2`. Use a whole number');
+    await shows('article [role=alert]', '“Seed”: “4,2”. Use a whole number');
     assert.equal(await page.inputValue('#seed'), '1');
     await page.fill('#seed', '42');
     await page.keyboard.press('Enter');
@@ -307,8 +307,8 @@ describe('the Blocks view', () => {
   it('explains an invalid URL and the limit on actions', async () => {
     for (const [query, message] of [
       ['nodes=8', 'from 4 to 7'],
-      ['step=9999', 'Invalid value for `step`: `9999`'],
-      ['actions=0-crash-n4', 'The action `0-crash-n4` is invalid. Specify a node from n0 to n3.'],
+      ['step=9999', 'Invalid value for “step”: “9999”'],
+      ['actions=0-crash-n4', 'The action “0-crash-n4” is invalid. Specify a node from n0 to n3.'],
       ['actions=<img src=x>', 'Specify the time in milliseconds'],
     ]) {
       await page.goto(`${origin}/#blocks?${query}`);

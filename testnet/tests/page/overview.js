@@ -1,7 +1,7 @@
 // The overview of the live page as a class sees it: its words, its history, and its notices about faults.
 // `scripts/test/page.sh` runs this file. Each test waits for conditions, never for a time.
 
-/* global document, innerHeight, NodeFilter */
+/* global document, innerHeight, NodeFilter, render, updates */
 
 const assert = require('node:assert/strict');
 const { execFileSync } = require('node:child_process');
@@ -173,6 +173,40 @@ describe('the overview', () => {
       await page.click('#result button');
     });
 
+    it('still says that it is paused after a click on that word', async () => {
+      await isHealthy();
+      await page.click('#follow');
+      await shows('#follow[aria-pressed=false]');
+      assert.equal(await page.textContent('#follow'), 'Paused');
+      await page.click('#follow');
+    });
+
+    it('lets no click kill a node while the walkthrough is open', async () => {
+      const node = page.locator('#nodes [aria-label^="Node n0"]');
+      await page.click('#start-story');
+      await shows('#story h2');
+      await page.evaluate(() => new Promise(resolve => updates.push(resolve) && render()));
+      await node.click();
+      assert.ok(await page.isVisible('#story') && await page.isHidden('#result'), 'a command has run');
+
+      await page.click('#story-close');
+      await shows('#node-hint', /to kill it|net kill/);
+    });
+
+    it('says how to write a value that has a space or a sign', async () => {
+      await page.click('summary:has-text("Set a parameter")');
+      await page.fill('#value', '-1');
+      await page.click('#set button');
+      await shows('#result .failed');
+      assert.match(await page.textContent('#result .failed'), /cannot have a sign, a space/);
+      await page.click('#result button');
+
+      for (const amount of ['1 000', '+5']) {
+        await order('buy', amount);
+        await shows('#traded.failed', 'cannot have a sign, a space');
+      }
+    });
+
     it('asks before a trade that loses much, and shows what the trader has', async () => {
       const held = () => taonet('query account //Alice').stakes.find(stake => stake.netuid === 1).alpha;
       const before = held();
@@ -252,6 +286,37 @@ describe('the overview', () => {
       stopNetworks();
       await shows('#problem code', 'taonet page');
       assert.doesNotMatch(await page.innerText('#problem'), /`/);
+    });
+  });
+
+  describe('with little to show', () => {
+    it('says that the walkthrough explains an earlier epoch', async () => {
+      const url = start('--nodes 1');
+      taonet('weights set -k val-a -u 1 --uids 3,4 --weights 3,1 --no-wait');
+      taonet('dev warp --epochs 1');
+      taonet('dev set-param 1 epoch_consensus null');
+      taonet('dev warp --epochs 1');
+      await page.goto(url);
+      await shows('#headline', 'epoch 2');
+      await shows('#first-epoch', 'From epoch 1');
+      await page.click('#start-story');
+      assert.match(await page.textContent('#story'), /Epoch 2 has no walkthrough, so these steps explain epoch 1\./);
+    });
+
+    it('promises no rewards on a placeholder of the market', async () => {
+      stopNetworks();
+      fs.writeFileSync(`${home}/market.toml`, 'network.authorities = 1\n[[subnet]]\nname = "mine"\nmarket = true');
+      await page.goto(taonet(`up -d --bare --blocks manual --sdk-port 0 --setup ${home}/market.toml`).page);
+      await shows('#headline', 'Rewards start with the next epoch');
+      await page.selectOption('#subnet', { label: '2 others' });
+      await shows('#headline', 'This subnet runs no epochs');
+    });
+
+    it('points to a network file if the preset mainnet has no subnet', async () => {
+      stopNetworks();
+      await page.goto(taonet('up -d --preset mainnet --nodes 1 --sdk-port 0').page);
+      await shows('#headline', 'This network has no subnet yet');
+      assert.match(await page.textContent('#about'), /--preset mainnet --setup FILE/);
     });
   });
 

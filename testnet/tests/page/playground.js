@@ -140,6 +140,36 @@ describe('the playground', () => {
     assert.ok(stake < rewards && rewards < 50);
   });
 
+  it('agrees with the lab and with lesson 4 about careless validators', async () => {
+    const lesson = fs.readFileSync(`${__dirname}/../../../docs/book/lesson-gaming.md`, 'utf8');
+    const { question, maps: [{ kept }] } = taonet('lab consensus-map --kappa 0.5 --cabal 40 --validators 2 --trials 1');
+    const honest = kept[question.agreements.indexOf(60)][0] / 10_000;
+
+    const careless = 'ann.good=60&ann.fair=0&ann.pal=40&ben.good=60&ben.fair=0&ben.pal=40';
+    for (const [each, eve, verdict] of [[3500, 3000, 'grows'], [3250, 3500, 'loses']]) {
+      await open(`yuma?ann=${each}&ben=${each}&eve=${eve}&${careless}`);
+      await shows('#verdict', `The cabal ${verdict}`);
+    }
+
+    await open(`yuma?ann=6000&ben=0&eve=4000&${careless}`);
+    assertNear(await shown('#verdict'), [40, 100 - honest], .01);
+    assert.match(lesson, new RegExp(`keeps ${Math.round(honest)}\\s% against a cabal with 40\\s%`));
+  });
+
+  it('starts over without a typed number and without a refusal', async () => {
+    await open('yuma');
+    await type('Stake of ann', '-5');
+    await shows('article [role=alert]', '-5');
+    await type('Stake of eve', '12000', null);
+    await page.getByText('Start over').click();
+    assert.equal(await page.locator('article [role=alert]:not(:empty)').count(), 0);
+    assert.equal(await field('Stake of eve').inputValue(), '2000');
+
+    // Leaving the field must not enter the number either.
+    await type('Stake of ben', '14000');
+    await shows('#verdict', '10.00 % of the stake');
+  });
+
   it('agrees with the exercise of lesson 4 about a kappa of 70 %', async () => {
     await open('yuma');
     for (const summary of await page.locator('summary:visible').all()) await summary.click();
@@ -248,7 +278,8 @@ describe('the playground', () => {
     ]) {
       await open(hash);
       await type(name, text);
-      await shows('article [role=alert]', `\`${text}\`. ${remedy}`);
+      await shows('article [role=alert]', `“${text}”. ${remedy}`);
+      await shows('article [role=alert]', `Invalid value for “${name}`);
       assert.equal(await field(name).inputValue(), value);
       assert.equal(new URL(page.url()).hash, `#${hash}`);
     }
@@ -260,10 +291,10 @@ describe('the playground', () => {
 
   it('says what is wrong with a URL, as text and without numbers', async () => {
     for (const [hash, message] of [
-      ['yuma?eve=1.5', 'Invalid value for `eve`: `1.5`. Use a whole number from 0 to 20000.'],
-      ['yuma?eve=1&eve=2', '`eve` twice'],
-      ['supply?eve=1', 'Unknown URL parameter `eve`'],
-      ['dtao?a=<img src=x>', 'Invalid value for `a`:'],
+      ['yuma?eve=1.5', 'Invalid value for “eve”: “1.5”. Use a whole number from 0 to 20000.'],
+      ['yuma?eve=1&eve=2', '“eve” twice'],
+      ['supply?eve=1', 'Unknown URL parameter “eve”'],
+      ['dtao?a=<img src=x>', 'Invalid value for “a”:'],
       ['<img src=x>', 'There is no view'],
       ['constructor', 'There is no view “constructor”'],
       [`yuma?eve=${'9'.repeat(20_000)}`, 'too long'],

@@ -3,9 +3,10 @@
 /* global choose, state */
 
 const assert = require('node:assert/strict');
-const { spawnSync } = require('node:child_process');
+const { execFileSync, spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
+const path = require('node:path');
 const { after, afterEach, before, describe, it } = require('node:test');
 const { chromium } = require('playwright-core');
 
@@ -114,6 +115,65 @@ describe('a report', () => {
       assert.doesNotMatch(await page.innerText('#answer'), /--formulas|`/);
       await page.keyboard.press('Escape');
     }
+  });
+
+  it('of a comparison says which run it shows', async () => {
+    spawnSync(program, 'compare cabal-above-kappa --set kappa=70% --report out/compared'.split(' '), options);
+    for (const [run, variant] of [['before', 'runtime 495'], ['after', 'runtime 495, kappa = 70%']]) {
+      await open(`compared/${run}`);
+      const about = await page.textContent('#about');
+      assert.ok(about.startsWith(`This is the run ${run} the change: ${variant}.`), about);
+    }
+  });
+
+  it('plots what validators were paid, although no miner has consensus', async () => {
+    run('owner-stake-clips-all --report out');
+    await open('owner-stake-clips-all');
+    await shows('#panel-dividends canvas[aria-label*="Latest"]');
+    assert.match(await page.getAttribute('#panel-dividends canvas', 'aria-label'), /Latest: owner 0\.90\d*, val-a 0\.09/);
+  });
+
+  it('shows no price of zero at its start, or for a dissolved subnet', async () => {
+    await open('leaked-answers');
+    await page.press('#slider', 'Home');
+    await shows('#moment', 'No epoch yet');
+    assert.match(await page.textContent('#price'), /^1\.25/);
+
+    run('last-buyer --report out');
+    await open('last-buyer');
+    await shows('#panel-subnets button', 'goes');
+    assert.doesNotMatch(await page.textContent('#panel-subnets'), /price 0\.0000/);
+  });
+
+  it('mentions the emission gate only under a runtime that has it', async () => {
+    run('last-buyer --report out');
+    for (const [name, hasGate] of [['last-buyer', false], ['leaked-answers', true]]) {
+      await open(name);
+      await shows('#panel-subnets button');
+      assert.equal((await page.textContent('#panel-subnets')).includes('gate'), hasGate, name);
+    }
+  });
+
+  it('of the audit says what an attack does and names its control, although it is no finding', async () => {
+    const script = `from taonet import Taonet
+def scoring():
+    return lambda miners: {miner.uid: sum(miner.ask(n) == n for n in range(4)) for miner in miners}
+def weak(n): return n % 2
+def strong(n): return n
+with Taonet() as taonet:
+    network = {"subnet": [{"name": "echo", "tempo": 10}]}
+    audit = taonet.audit(network, scoring=scoring, miners=[weak, strong], cost=0, only="is silent", neurons=16)
+    assert not audit.findings
+    audit.report("audit.html")
+    print(audit["is silent"].did, audit["is silent"].twin, sep="\\n", end="")`;
+    const PATH = `${path.dirname(program)}:${process.env.PATH}`;
+    const env = { ...options.env, PATH, PYTHONPATH: `${__dirname}/../../python` };
+    const [did, control] = execFileSync('python3', ['-B', '-c', script], { ...options, env, stdio: 'pipe' }).split('\n');
+
+    await page.goto(`file://${home}/audit.html`);
+    await page.locator('section', { hasText: 'All attacks by miners' }).locator('summary').click();
+    const row = await page.getByRole('rowheader', { name: 'is silent' }).innerText();
+    assert.ok(did && row.includes(did) && row.includes(`Control: ${control}.`), row);
   });
 
   it('offers the walkthrough only if it has one', async () => {

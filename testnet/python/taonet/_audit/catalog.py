@@ -225,6 +225,7 @@ COPIERS = [
     "adds much noise",
     "adds much noise + copies",
     "adds noise + copies + has 4 UIDs",
+    # These join one epoch before the leader, and begin to copy four epochs later. The last one does not wait.
     "registers first + copies",
     "commits first + copies",
     "commits first + adds noise + copies",

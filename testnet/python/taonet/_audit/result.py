@@ -611,11 +611,17 @@ def card_html(card: Card) -> str:
     return f"<article><div><h3>{escape(card.title)}</h3>{text}</div><div>{side}</div></article>"
 
 
+def description(row: AuditRow) -> str:
+    """What an attack did, what came of it, and what it is compared with."""
+    control = f"Control: {row.twin}." if row.twin else ""
+    return " ".join(filter(None, [row.did, row.detail, control]))
+
+
 def table(rows: Sequence[AuditRow]) -> str:
     columns = max((list(amounts(row)) for row in rows), key=len)
     head = "".join(f"<th>{name}</th>" for name in ["Name", "Verdict", *columns, "Seeds"])
     body = "".join(
-        f'<tr><th scope="row">{escape(row.name)}<small>{escape(row.detail)}</small></th>'
+        f'<tr><th scope="row">{escape(row.name)}<small>{escape(description(row))}</small></th>'
         f'<td class="{"failed" if row.found else "hint"}">{row.verdict}</td>'
         + "".join(f"<td>{amounts(row).get(name, '')}</td>" for name in columns)
         + f"<td>{row.seeds}</td></tr>"

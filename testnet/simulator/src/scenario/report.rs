@@ -112,6 +112,12 @@ impl<'a> Page<'a> {
     pub fn listed_as(self, entry: &IndexEntry) -> Page<'a> {
         Page { about: entry.about.clone(), is_broken: entry.is_broken, ..self }
     }
+
+    /// The same page with another introduction, for a run that the scenario's own does not describe.
+    #[must_use]
+    pub fn introduced_by(self, about: String) -> Page<'a> {
+        Page { about, ..self }
+    }
 }
 
 /// The warning for a run in which one subnet took all new TAO, in total or at the end.

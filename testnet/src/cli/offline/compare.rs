@@ -199,8 +199,11 @@ impl Compare {
             ReportFile::new(folder.join("comparison.json"), Kind::ComparisonJson, json),
         ];
 
-        for (name, (checked, report)) in ["before", "after"].into_iter().zip(runs) {
-            all.extend(reports::of_run(&folder.join(name), &Page::new(&checked.scenario, report), report));
+        let variants = [("before", &comparison.before), ("after", &comparison.after)];
+        for ((name, variant), (checked, report)) in variants.into_iter().zip(runs) {
+            let about = format!("This is the run {name} the change: {variant}.");
+            let page = Page::new(&checked.scenario, report).introduced_by(about);
+            all.extend(reports::of_run(&folder.join(name), &page, report));
         }
         reports::write_all(&all)
     }
