@@ -126,7 +126,7 @@ fn about_accounts() -> Vec<ChainCommand> {
             .also("stake auto, lock show"),
         query("wallet show|get-identity|swap-check", screens::coldkey, coldkey)
             .about("Show a key's address, and its coldkey settings if a network is running")
-            .without_network(key_file_address),
+            .without_network(key_address),
         query("hotkey|children|takes", screens::hotkey, async |client, of: Hotkey, names| {
             client.hotkey(&of.account(names)?, of.netuid).await
         })
@@ -248,16 +248,18 @@ async fn coldkey(client: &Client, of: Account, names: &Names) -> Result<proto::C
     client.coldkey(&of.account(names)?).await
 }
 
-/// Prints the address in a key file. A genesis needs it before any network can exist.
-fn key_file_address(output: Output, matches: &ArgMatches, names: &Names) -> Result<bool, ApiError> {
+/// Prints the address of a key file or a secret URI. A genesis needs it before any network can exist.
+fn key_address(output: Output, matches: &ArgMatches, names: &Names) -> Result<bool, ApiError> {
     let Account { account, key } = commands::read(matches)?;
-    let is_file = |text: &String| {
-        !names::is_secret(text)
-            && (text.contains('/') || names.locate(text).is_ok_and(|place| !names::is_secret(&place)))
+    // Only a network says which key a name such as `alice` or `judge` stands for.
+    let is_key = |text: &String| {
+        names::is_secret(text)
+            || text.contains('/')
+            || names.locate(text).is_ok_and(|place| !names::is_secret(&place))
     };
-    let Some(file) = account.or(key).filter(is_file) else { return Ok(false) };
+    let Some(key) = account.or(key).filter(is_key) else { return Ok(false) };
 
-    let address = names.account(&file)?.to_string();
+    let address = names.account(&key)?.to_string();
     output.result(&json!({ "coldkey": address }), || format!("coldkey  {address}"));
     output.warn("note: no network was queried, so the key's settings are not shown");
     Ok(true)

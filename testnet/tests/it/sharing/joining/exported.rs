@@ -176,15 +176,22 @@ fn an_export_is_protected_unless_its_network_file_says_otherwise() {
 }
 
 #[test]
-fn the_address_of_a_key_file_needs_no_network() {
+fn the_address_of_a_key_needs_no_network() {
     let home = Home::new();
     let key = run(&home, "wallet create mine");
     for name in ["mine", text(&key, "file")] {
         assert_eq!(run(&home, &format!("wallet show {name}"))["coldkey"], key["account"]);
     }
 
+    for (uri, address) in [
+        ("//Alice", "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu"),
+        ("sdk://Bob", "5FHneW46xGXgs5mUiveU4sbTyGBzmstUspZC92UhjJM694ty"),
+    ] {
+        assert_eq!(run(&home, &format!("wallet show {uri}"))["coldkey"], address);
+    }
+
     refused(&home, "wallet show no/such/file", "no/such/file");
-    for line in ["wallet show mine --network gone", "wallet show //Bob", "lock show mine"] {
+    for line in ["wallet show mine --network gone", "wallet show judge", "lock show mine"] {
         refused(&home, line, "no network");
     }
 }
