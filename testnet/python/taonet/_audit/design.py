@@ -22,7 +22,7 @@ from .._late import patient, patient_async
 from .._program import TaonetError
 from .._sim import Miner, no_answer, shares_state
 from .._units import is_number
-from .thresholds import LARGEST_STATE, MOST_EPOCHS
+from .thresholds import LARGEST_STATE
 
 __tracebackhide__ = True
 
@@ -208,9 +208,6 @@ class Design:
         if len(self.costs) != len(self.miners) or not all(is_number(one) and 0 <= one < math.inf for one in self.costs):
             hint = "Pass the cost per answer in TAO (0 or more), or a list with one cost per miner."
             raise invalid(f"invalid costs {self.costs!r:.80} for {len(self.miners)} miners", hint)
-
-        if not isinstance(self.epochs, int) or not 8 <= self.epochs <= MOST_EPOCHS:
-            raise invalid(f"invalid attack duration: {self.epochs!r} epochs", f"Use 8 to {MOST_EPOCHS}.")
 
     @property
     def best(self) -> int:

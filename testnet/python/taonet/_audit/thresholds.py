@@ -119,7 +119,10 @@ SHRINKING = 2
 WARM_UP = 4
 # Where honest scores settle slowly, a run may be so many times as long as the author has asked, within the most epochs.
 LENGTHS = 1, 2, 4, 8
+FEWEST_EPOCHS = 8
 MOST_EPOCHS = 500
+# The size of the largest subnet.
+MOST_NEURONS = 256
 # Weights act at once, so an attack that only sets weights needs few epochs.
 EPOCHS_OF_WEIGHTS = 6
 # The epochs in which the audit learns the shapes of questions and answers, and how many answers it looks at.

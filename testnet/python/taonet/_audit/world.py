@@ -24,7 +24,7 @@ from .._sim import DueValidator, Round, Sim, Stakes, Votes, no_answer, round_of
 from .._units import Value
 from .batching import BatchingSim, Refused, refusals
 from .design import Design
-from .thresholds import WARM_UP
+from .thresholds import FEWEST_EPOCHS, MOST_EPOCHS, MOST_NEURONS, WARM_UP
 
 __tracebackhide__ = True
 
@@ -198,13 +198,25 @@ def fill(subnet: dict[str, Any], design: Design, share: float) -> tuple[list[str
 
     # The validators that an attack with stake adds take the places of miners.
     least = others + max(8, 2 * len(design.miners)) + (0 if share else 3)
-    if not isinstance(size, int) or not least <= size <= 256:
-        raise invalid(f"the audit cannot run on a subnet of {size!r} neurons", f"Pass neurons={least} to 256.")
+    check_limits(size, least, design.epochs)
 
     params["max_allowed_uids"] = size
     miners = {"name": "miner", "count": size - others}
     subnet.update(validators=validators, miners=[*kept, miners])
     return [name for one in validators for name in names_of(one)], names_of(miners)
+
+
+def check_limits(neurons: object, fewest_neurons: int, epochs: object) -> None:
+    """Refuses an audit that is too small or too large. The error names both limits, so one correction is enough."""
+    problems = []
+    if not isinstance(neurons, int) or not fewest_neurons <= neurons <= MOST_NEURONS:
+        problems.append(f"on a subnet of {neurons!r} neurons")
+    if not isinstance(epochs, int) or not FEWEST_EPOCHS <= epochs <= MOST_EPOCHS:
+        problems.append(f"with attacks of {epochs!r} epochs")
+
+    if problems:
+        remedy = f"Pass neurons={fewest_neurons} to {MOST_NEURONS}, and epochs={FEWEST_EPOCHS} to {MOST_EPOCHS}."
+        raise invalid(f"the audit cannot run {', or '.join(problems)}", remedy)
 
 
 # ---- A cache of the steps that runs have in common
