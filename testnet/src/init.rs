@@ -1,5 +1,5 @@
 //! `taonet init` creates a new subnet project in Rust or Python. The project has a miner, a validator, a network file,
-//! tests and a CI workflow.
+//! tests and a CI workflow. `--existing` adds only a network file, a test and a workflow to the user's project.
 //!
 //! Rules:
 //! 1. The files are copies of a skeleton in `testnet/templates`. The only changes are the subnet's name and the
@@ -7,10 +7,11 @@
 //! 2. The new crate gets taonet either from a checkout on this computer or from a git repository.
 //! 3. The crate gets a copy of taonet's `Cargo.lock`, so it builds with the dependency versions that taonet was tested
 //!    with. Cargo removes the lock entries that the crate does not use.
-//! 4. Nothing is overwritten: the folder must be new or empty.
+//! 4. Nothing is overwritten: the folder of a new subnet must be new or empty.
 
 use std::{
-    fmt, fs, io,
+    fmt, fs,
+    io::{self, Write},
     path::{Path, PathBuf},
     process::Command,
 };
@@ -62,6 +63,13 @@ const SDK_FILES: [(&str, &str); 11] = [
     ("subnet.toml", include_str!("../templates/sdk/subnet.toml")),
     ("test_scoring.py", include_str!("../templates/sdk/test_scoring.py")),
     ("test_programs.py", include_str!("../templates/sdk/test_programs.py")),
+];
+
+/// The files for a subnet that exists already. Its repository is likely to have a `ci.yml` of its own.
+const EXISTING_FILES: [(&str, &str); 3] = [
+    ("subnet.toml", include_str!("../templates/existing/subnet.toml")),
+    ("test_subnet.py", include_str!("../templates/existing/test_subnet.py")),
+    (".github/workflows/taonet.yml", include_str!("../templates/existing/ci.yml")),
 ];
 
 /// Names that the new crate cannot have: the keywords of Rust, and the names of crates that the skeleton uses.
@@ -223,34 +231,69 @@ pub(crate) fn prune_locks(folder: &Path) -> bool {
 /// # Errors
 /// Fails if the folder is not empty or cannot be written.
 pub(crate) fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiError> {
-    let failed = |path: &Path| {
-        let path = path.to_path_buf();
-        let remedy = "specify a writable folder on a disk with free space";
-        move |error: io::Error| {
-            ApiError::invalid(format!("failed to write {}: {error}", path.display()), remedy)
-        }
-    };
-
-    fs::create_dir_all(folder).map_err(failed(folder))?;
-    if fs::read_dir(folder).map_err(failed(folder))?.next().is_some() {
+    let failed = |error| unwritable(folder, &error);
+    fs::create_dir_all(folder).map_err(failed)?;
+    if fs::read_dir(folder).map_err(failed)?.next().is_some() {
         let sentence = format!("{} is not empty", folder.display());
         return Err(ApiError::invalid(sentence, "specify a new folder; nothing was written"));
     }
-
-    for (path, text) in &files {
-        let path = folder.join(path);
-        let written =
-            fs::create_dir_all(path.parent().unwrap_or(folder)).and_then(|()| fs::write(&path, text));
-        // Half a project is of no use, and would be in the way of the next attempt.
-        written.map_err(failed(&path)).inspect_err(|_| remove(folder, &files))?;
-    }
-
-    Ok(files.into_iter().map(|(path, _)| path).collect())
+    create_all(folder, files)
 }
 
-/// Removes those of `files` that exist, and their folders if they are empty then.
-fn remove(folder: &Path, files: &[File]) {
-    for (path, _) in files {
+/// Adds the files for an existing subnet to its folder, and returns their paths.
+///
+/// # Errors
+/// Fails without a change if the folder does not exist, has one of those files, or cannot be written.
+pub(crate) fn add_to_existing(folder: &Path) -> Result<Vec<&'static str>, ApiError> {
+    if !folder.is_dir() {
+        let sentence = format!("{} is not a folder", folder.display());
+        return Err(ApiError::not_found(
+            sentence,
+            "run `taonet init --existing` in your subnet's repository",
+        ));
+    }
+
+    // A link counts even if it leads nowhere.
+    let paths = EXISTING_FILES.iter().map(|(path, _)| *path);
+    let taken = Vec::from_iter(paths.filter(|path| folder.join(path).symlink_metadata().is_ok()));
+    if !taken.is_empty() {
+        let sentence = format!("the folder already has {}; nothing was written", taken.join(" and "));
+        let remedy = "specify an empty folder instead, and copy what you need from there";
+        return Err(ApiError::invalid(sentence, remedy));
+    }
+
+    create_all(folder, EXISTING_FILES.map(|(path, text)| (path, text.to_owned())).into())
+}
+
+/// Creates all of these files or none, and returns their paths.
+fn create_all(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiError> {
+    let mut created = Vec::new();
+    for (name, text) in files {
+        let path = folder.join(name);
+        let mut create = || {
+            fs::create_dir_all(path.parent().unwrap_or(folder))?;
+            let mut file = fs::File::create_new(&path)?;
+            created.push(name);
+            file.write_all(text.as_bytes())
+        };
+
+        if let Err(error) = create() {
+            // Half a project is of no use, and would be in the way of the next attempt.
+            remove(folder, &created);
+            return Err(unwritable(&path, &error));
+        }
+    }
+    Ok(created)
+}
+
+fn unwritable(path: &Path, error: &io::Error) -> ApiError {
+    let remedy = "specify a writable folder on a disk with free space";
+    ApiError::invalid(format!("failed to write {}: {error}", path.display()), remedy)
+}
+
+/// Removes these files, and their folders if they are empty then.
+fn remove(folder: &Path, paths: &[&str]) {
+    for path in paths {
         let _ = fs::remove_file(folder.join(path));
         for parent in Path::new(path).ancestors().skip(1).filter(|parent| *parent != Path::new("")) {
             let _ = fs::remove_dir(folder.join(parent));
@@ -274,6 +317,7 @@ mod tests {
             include_str!("../templates/rust/scenarios/falls-asleep.toml"),
             include_str!("../templates/python/subnet.toml"),
             include_str!("../templates/sdk/subnet.toml"),
+            include_str!("../templates/existing/subnet.toml"),
         ];
         assert!(files.iter().all(|text| text.contains(&format!("\nruntime = {latest}"))));
         assert!(include_str!("../templates/rust/tests/subnet.rs").contains(&format!(".runtime({latest})")));

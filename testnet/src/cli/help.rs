@@ -135,7 +135,8 @@ const EXAMPLES: [(&str, &str); 11] = [
     ),
     (
         "init",
-        "init --python --sdk mine  an SDK subnet that also runs on mainnet
+        "init --existing  test the subnet in the current folder
+        init --python --sdk mine  an SDK subnet that also runs on mainnet
         init --python mine  a local subnet in Python; then: cd mine && pytest
         init mine  a subnet in Rust; then: cd mine && cargo test",
     ),

@@ -99,7 +99,7 @@ enum Command {
     /// Explain a reward, a stake, an epoch, a price, or any term
     #[command(visible_alias = "x")]
     Explain(explain::Explain),
-    /// Create your own subnet, with a miner, a validator and tests
+    /// Create your own subnet, or add tests to an existing one
     Init(init::Init),
     /// Test whether your validator survives common mainnet failures
     Drill(drill::DrillCommand),

@@ -1,4 +1,4 @@
-//! `taonet init` writes a new subnet.
+//! `taonet init` writes a new subnet, or the files that test an existing one.
 //!
 //! This file has the options and the messages. `crate::init` fills in the templates and writes the files.
 
@@ -19,9 +19,13 @@ use taonet_support::text::quoted;
 
 #[derive(Debug, Args)]
 pub(crate) struct Init {
-    /// The folder to create; the subnet is named after this folder
-    #[arg(default_value = "my-subnet")]
+    /// The folder to create; the subnet is named after this folder. With --existing, your subnet's folder, by default
+    /// the current one
+    #[arg(default_value = "my-subnet", default_value_if("existing", "true", "."))]
     folder: PathBuf,
+    /// Add a network file, a test and a CI workflow to a subnet that you already have
+    #[arg(long, conflicts_with_all = ["python", "sdk", "path", "git", "rev"])]
+    existing: bool,
     /// Write the subnet in Python instead of Rust
     #[arg(long, conflicts_with_all = ["path", "git"])]
     python: bool,
@@ -43,6 +47,9 @@ impl Init {
     /// Writes the subnet, which is a Rust crate unless `--python` is given. Nothing is compiled.
     pub(crate) fn run(self, output: Output) -> CommandResult {
         check_utf8(&self.folder)?;
+        if self.existing {
+            return self.existing(output);
+        }
         if self.python {
             return self.python(output);
         }
@@ -120,6 +127,21 @@ impl Init {
             output.note("these programs are for local use; add --sdk for programs that also run on mainnet");
         }
 
+        Ok(ExitCode::SUCCESS)
+    }
+
+    /// Adds the files that test an existing subnet.
+    fn existing(&self, output: Output) -> CommandResult {
+        let files = init::add_to_existing(&self.folder)?;
+
+        let paths = Vec::from_iter(files.iter().map(|file| self.folder.join(file).display().to_string()));
+        output.verbatim(&json!({ "folder": self.folder, "files": files }), || paths.join("\n"));
+
+        output.note(format!(
+            "\nnext:  put your own commands into subnet.toml\n       pytest {}\n\
+             then:  let the workflow install your programs",
+            quoted(&self.folder.join("test_subnet.py").to_string_lossy())
+        ));
         Ok(ExitCode::SUCCESS)
     }
 
