@@ -70,36 +70,53 @@ def subscribes_in(file: str) -> bool:
     return any(isinstance(node, ast.Call) and getattr(node.func, "attr", "") in SUBSCRIPTIONS for node in nodes)
 
 
+def text_of(path: str) -> str | None:
+    """The content of a small file, or `None` if there is no such file."""
+    with suppress(OSError), open(path, encoding="ascii") as file:
+        return file.read()
+    return None
+
+
 class MissedBlocks:
-    """Keeps a marker file while a program that polls has missed most blocks (`program_warnings.rs`).
+    """Keeps a marker file while a program that polls has missed most blocks since the last warp (`missed_blocks.rs`).
 
     A program does not poll if it has ever subscribed, or if the file that reads the height also subscribes. Such a
     program may be retrying a step that fails before its first subscription.
     """
 
     def __init__(self) -> None:
-        self.file = ""
+        self.file = self.warp_file = ""
         self.has_subscribed = self.is_marked = False
+
+        #: The last block of the latest warp, as the network has written it. It is empty before the first one.
+        self.skipped_until = ""
 
         #: For each line that reads the height: the last height, and how many blocks it has seen and missed.
         self.lines: dict[object, tuple[int, int, int]] = {}
 
     def install(self, folder: str) -> None:
         self.file = os.path.join(folder, "missed-blocks")
+        self.warp_file = os.path.join(os.path.dirname(folder), ".skipped-until")
+        self.skipped_until = text_of(self.warp_file) or ""
         # The marker of an earlier run stays until this one has done better.
-        self.is_marked = os.path.exists(self.file)
+        self.is_marked = text_of(self.file) == self.skipped_until
 
     def note(self, height: int) -> None:
         reader = reader_of_height()
         if not self.file or package_of(reader) in WAITING_PACKAGES:
             return
 
+        if (skipped_until := text_of(self.warp_file) or "") != self.skipped_until:
+            self.skipped_until, self.lines = skipped_until, {}
+            self.mark(False)
+
         line = reader.f_code, reader.f_lineno
         last, seen, missed = self.lines.get(line, (height, 1, 0))
-        self.lines[line] = height, seen + (height > last), missed + max(height - last - 1, 0)
+        gap = height - max(last, int(skipped_until or 0)) - 1
+        self.lines[line] = height, seen + (height > last), missed + max(gap, 0)
 
         # The line that has seen the most blocks is the one that polls. Others may run once in a round.
-        _, seen, missed = max(self.lines.copy().values(), key=lambda counts: counts[1])
+        _, seen, missed = max(self.lines.copy().values(), key=lambda counts: counts[1], default=(0, 0, 0))
         if max(seen, missed) > FEW_BLOCKS:
             self.mark(missed > seen and not self.has_subscribed and not subscribes_in(reader.f_code.co_filename))
 
@@ -114,7 +131,8 @@ class MissedBlocks:
             # The neuron's folder may have been removed.
             with suppress(OSError):
                 if has_missed:
-                    open(self.file, "wb").close()
+                    with open(self.file, "w", encoding="ascii") as marker:
+                        marker.write(self.skipped_until)
                 else:
                     os.remove(self.file)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import sys
 import time
 from collections.abc import Callable, Mapping
@@ -129,6 +130,23 @@ class NetworkWait(Wait):
 
 
 class StartWait(NetworkWait):
-    """The wait of `up`, whose caller has no network yet."""
+    """The wait of `up`, whose caller has no network yet.
+
+    As without a timeout, the time in which the programs have waited for a processor does not count.
+    """
 
     raise_timeout = "To wait longer, pass a higher `timeout=`."
+
+    def __init__(self, env: Mapping[str, str], timeout: float | None) -> None:
+        super().__init__(env, timeout)
+        self._given = timeout or 0
+
+    def left(self) -> float:
+        if self.timeout is not None and time.monotonic() - self._started >= self.timeout:
+            seconds = math.ceil(self._given)
+            # If the network cannot be asked, the error of the timeout says so.
+            with suppress(TaonetError):
+                lost = self._ask({"stretched": {"seconds": seconds}}) - seconds
+                # The time that a program has lost is unknown once it has ended.
+                self.timeout = max(self.timeout, self._given + lost)
+        return super().left()

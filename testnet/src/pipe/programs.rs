@@ -4,11 +4,14 @@ use super::answers::{Answer, encode};
 use crate::cli::output::block_on;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::path::Path;
+use std::{path::Path, time::Duration};
 use taonet_api::{ApiError, secrets::OF_SDK};
 use taonet_orchestrator::{
     base::process::stop_all,
-    control::{block_driver::Follower, waits::wait_report::Awaited},
+    control::{
+        block_driver::Follower,
+        waits::{self, wait_report::Awaited},
+    },
     disk::{NetworkRecord, NeuronRecord, accounts, isolation},
     observe::{
         crashes,
@@ -27,6 +30,8 @@ pub(super) enum Ask {
     Awaited,
     /// A sentence for each validator whose latest weights the chain has refused.
     Refused,
+    /// The limit of a start in whole seconds, plus those that the programs have lost to a busy computer.
+    Stretched { seconds: u64 },
     /// Like `Awaited`, but adds a diagnosis of the timeout and a hint. Also keeps the logs.
     Timeout {
         /// Whether the blocks were waiting for weights.
@@ -63,6 +68,9 @@ impl Ask {
                     awaited.summary().map(|summary| summary + &awaited.last_words()).into()
                 }
                 Ask::Refused => refused_weights::sentences(&record).await.into(),
+                Ask::Stretched { seconds } => {
+                    waits::stretched_for_start(&record, Duration::from_secs(seconds)).as_secs().into()
+                }
                 Ask::Timeout { holds_blocks, awaits_file } => {
                     let awaited = Awaited::of(&record).await;
                     let (diagnosis, remedy) = awaited.diagnosis();

@@ -169,6 +169,21 @@ def test_a_program_that_misses_most_blocks_is_named_once(tmp_path, recwarn, wait
         assert any("max_sleep" in text for text in said) == (misses and not max_sleep), said
 
 
+def test_the_blocks_of_a_warp_do_not_count_as_missed(taonet, tmp_path):
+    taonet.folder = tmp_path
+    (tmp_path / "watch.py").write_text(START + "weigh()" + WATCHES.format(wait="time.sleep(0.5)"))
+    validators = [{"name": "judge", "stake": 10_000, "command": "python3 watch.py"}]
+    subnet = {"name": "s", "tempo": 1_000, "validators": validators, "miners": [{"name": "one", "command": False}]}
+    net = taonet.up({"network": {"authorities": 1}, "subnet": [subnet]})
+    seen = net.folder("judge") / "workdir/seen"
+    until(seen.exists)
+
+    for follows in (False, True, False):
+        net.blocks(80, wait=follows)
+        until(lambda: int(seen.read_text()) == net.height)
+        assert any("has missed most blocks" in note for note in net.run("status")["notes"]) == follows
+
+
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells that a program is asleep")
 def test_a_program_that_subscribes_gets_several_blocks_at_once(notes_of):
     leads, _ = notes_of("miner", LISTENS, 900)

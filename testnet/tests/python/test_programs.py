@@ -89,6 +89,31 @@ def test_a_start_that_times_out_names_the_neuron(taonet, subnet):
     assert "waiting for the first transaction of slow-1, the first transaction of slow-2" in failed.value.sentence
 
 
+# For eleven seconds, its processes compete for one processor, and give way to all others.
+CROWDED = """
+import os, time
+os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
+end = time.monotonic() + 11
+for _ in range(8):
+    if not os.fork():
+        os.nice(19)
+        while time.monotonic() < end:
+            pass
+        time.sleep(600)
+time.sleep(11)
+os.system("taonet axon commit -u 1 --data ready")
+time.sleep(600)
+"""
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells for how long a program has waited")
+def test_the_timeout_of_a_start_leaves_out_the_wait_for_a_processor(taonet, subnet):
+    (taonet.folder / "crowded.py").write_text(CROWDED)
+    miners = [{"name": "slow", "command": "python3 crowded.py"}]
+    net = taonet.up({"network": {"authorities": 1}, "subnet": [{"name": "s", "miners": miners}]}, timeout=10)
+    assert net["slow"].commitment.text == "ready"
+
+
 def test_a_neuron_may_crash_during_the_start(taonet, subnet):
     net = taonet.up("subnet.toml", overrides={"subnet.0.miners.lazy.command": "exit 3"}, may_crash=["lazy"])
     net.epochs(2)

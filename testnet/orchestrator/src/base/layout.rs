@@ -191,6 +191,11 @@ impl NetworkDir {
         self.0.join("last-branch")
     }
 
+    /// The last block of the latest warp, or of a start with early blocks. The shim spells this name too.
+    pub(crate) fn skipped_until(&self) -> PathBuf {
+        self.0.join(".skipped-until")
+    }
+
     /// Which command has switched to manual blocks, and the mode that it will set at its end.
     pub(crate) fn block_hold(&self) -> PathBuf {
         self.0.join("held.json")
@@ -570,8 +575,8 @@ impl NeuronDir {
     }
 
     /// The program polls the height, and has missed most blocks. The shim spells this name too.
-    pub(crate) fn missed_blocks(&self) -> Marker {
-        Marker(self.0.join("missed-blocks"))
+    pub(crate) fn missed_blocks(&self) -> PathBuf {
+        self.0.join("missed-blocks")
     }
 }
 

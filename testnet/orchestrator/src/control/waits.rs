@@ -16,10 +16,12 @@
 //!    sending. At a start, a missing permit or a rate limit first gets one epoch to go away.
 //! 4. The time in which a starting program had to wait for a processor does not count, up to [`MAX_STRETCH`].
 //! 5. The time limits of all neurons run together, each from the start of its own program (`start_order.rs`).
+//! 6. Where epochs are slow, a restarted or added validator only has to reach the chain (`slow_epochs.rs`).
 
 pub(crate) mod block_barrier;
 pub mod epochs;
 pub mod readiness;
+mod slow_epochs;
 pub(crate) mod start_order;
 pub mod wait_report;
 
@@ -99,6 +101,7 @@ pub(crate) struct Pending {
     refusals_asked_at: Instant,
     /// The height at which it was first seen to have finished.
     finished_at: Option<u64>,
+    contact: slow_epochs::Contact,
 }
 
 impl Pending {
@@ -114,6 +117,7 @@ impl Pending {
             epochs: None,
             refusals_asked_at: Instant::now(),
             finished_at: None,
+            contact: slow_epochs::Contact::default(),
         }
     }
 
@@ -140,6 +144,23 @@ pub(crate) fn time_limit(record: &NetworkRecord, goal: Goal) -> Result<Duration,
         record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle()).count();
     let groups = if matches!(goal, Goal::Block { .. }) { 1 } else { programs.div_ceil(PROGRAMS_PER_TIMEOUT) };
     Ok(limit.saturating_mul(u32::try_from(groups).unwrap_or(u32::MAX).max(1)))
+}
+
+/// A limit for the whole start of a network, plus the time that its programs have lost to a busy computer so far.
+pub fn stretched_for_start(record: &NetworkRecord, limit: Duration) -> Duration {
+    let most_lost = |is_validator: bool| {
+        let neurons = record.neurons.iter().filter(|neuron| neuron.is_validator() == is_validator);
+        let lost = neurons.filter_map(|neuron| Some(neuron.process?.time_without_processor()));
+        lost.max().unwrap_or_default()
+    };
+
+    // The miners start together, and the validators after them.
+    stretched(limit, most_lost(false) + most_lost(true))
+}
+
+/// A time limit in which the `lost` time does not count (rule 4).
+fn stretched(limit: Duration, lost: Duration) -> Duration {
+    limit.saturating_add(lost).min(limit.saturating_mul(MAX_STRETCH))
 }
 
 /// The settings and the progress of one wait.
@@ -258,6 +279,7 @@ impl Wait<'_> {
         }
 
         let height = facts.chain.map_or(0, |chain| chain.height);
+        let started = entry.started.unwrap_or(self.began);
         // The first arm that matches wins. `Excused` means paused, or crashed with the user's permission. `Dead`
         // means that the process runs, but its loop has ended.
         match facts.state() {
@@ -282,7 +304,11 @@ impl Wait<'_> {
                 let cause = CallError::TimelockNeedsShim.name();
                 Err(of_program(neuron, format!("the chain refuses its weights with {cause}")))
             }
-            _ => self.has_time(neuron, &facts, entry.started.unwrap_or(self.began)).await,
+            // A program that never talks to the chain before its weights are due has not failed either.
+            _ if slow_epochs::applies_to(&facts, self.slot_ms) && !is_lost(&facts) => {
+                Ok(!entry.contact.has_lasted(record, neuron).await && started.elapsed() < self.limit)
+            }
+            _ => self.has_time(neuron, &facts, started).await,
         }
     }
 
@@ -349,8 +375,7 @@ impl Wait<'_> {
             && facts.state() == State::Starting
             && let Some(process) = neuron.process
         {
-            let stretched = limit.saturating_add(process.time_without_processor());
-            limit = stretched.min(limit.saturating_mul(MAX_STRETCH));
+            limit = stretched(limit, process.time_without_processor());
         }
 
         match limit.checked_sub(used) {

@@ -119,6 +119,7 @@ pub(crate) async fn start_with(
         // `network`, which stops its processes and removes its folder.
         let (mut network, _claims) = Box::pin(start_nodes(new, screen)).await?;
         nodes_agree(screen);
+        first_blocks::pass_rate_limits(&network.running.record, &network.nodes[0], options, screen).await?;
 
         // The neurons' environment depends on these steps, so they come first: the limit on the programs' sleeps,
         // and each program's own ports at the nodes.

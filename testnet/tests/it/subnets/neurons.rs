@@ -1,6 +1,8 @@
 //! Tests programs in the shapes that public subnets have today: they open a wallet by its name, submit something and
 //! end, or sleep for most of an epoch. Shell scripts stand in for them; `make test-sdk` runs such programs of the SDK.
 
+mod rate_limit;
+
 use crate::support::home::{Home, TAONET, number, text};
 use serde_json::Value;
 use std::{

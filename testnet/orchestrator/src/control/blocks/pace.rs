@@ -28,6 +28,7 @@
 //! 9. If epochs wait for weights, a validator counts as computing for [`QUIET`] after its weights are in a block. It
 //!    may be about to wait for the next epoch, and must not miss it. One whose link is closed gets no time.
 //! 10. A neuron whose node is cut off sees no block, and so gets no time.
+//! 11. A validator that is held back for its miners (`start_order.rs`) does not delay the block that they wait for.
 
 use super::{
     listeners::Listeners,
@@ -37,7 +38,7 @@ use super::{
 };
 use crate::{
     base::{NodeState, Screen, request_failure},
-    control::waits::block_barrier::before_block,
+    control::waits::{block_barrier::before_block, start_order::is_held_back},
     disk::{NetworkRecord, NeuronRecord, own_link},
     observe::{
         crashes::warning,
@@ -180,6 +181,11 @@ impl Pace {
                 }
                 _ => {}
             }
+        }
+
+        // If no miner needs a block, such a validator is about to start, and keeps the blocks from rushing by.
+        if needs.iter().any(|need| !need.neuron.is_validator()) {
+            needs.retain(|need| !is_held_back(need.neuron));
         }
 
         let most = self.pause(&running).await;
@@ -408,6 +414,11 @@ pub(crate) async fn during<T>(
         // The caller's error may end with a log, and has the better hint.
         (Err(failed), Err(still_paused)) => {
             Err(ApiError { sentence: format!("{failed}\n{still_paused}"), ..failed })
+        }
+        (Ok(done), Ok(())) => {
+            // The programs have done what was asked of them, whichever blocks they have missed.
+            control.note_skipped(control.client().status().await.map_err(request_failure)?.height)?;
+            Ok(done)
         }
         (done, released) => released.and(done),
     }

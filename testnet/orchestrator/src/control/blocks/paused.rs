@@ -17,6 +17,7 @@
 
 use super::time::TimeControl;
 use crate::{
+    base::{NetworkDir, unwritable},
     disk::{Held, NetworkRecord, mode_name},
     observe::{Node, in_time},
 };
@@ -26,6 +27,7 @@ use taonet_api::{
     proto::{Mined, Production, mine_request::Until},
 };
 use taonet_chain::Code;
+use taonet_support::files;
 
 /// How the nodes make blocks after a pause.
 #[derive(Clone, Copy)]
@@ -127,6 +129,12 @@ impl TimeControl {
         Ok(reached)
     }
 
+    /// Notes that no program is expected to have seen the blocks up to `height` (`missed_blocks.rs`).
+    pub(super) fn note_skipped(&self, height: u64) -> Result<(), ApiError> {
+        let file = NetworkDir::at(self.dir()).skipped_until();
+        files::replace(&file, height.to_string().as_bytes()).map_err(unwritable)
+    }
+
     /// Holds the network: stops all nodes at the same block, and returns its height.
     async fn hold(&self) -> Result<u64, ApiError> {
         // Tell every node to start no new height.
@@ -189,7 +197,11 @@ impl Paused<'_> {
 
     /// Mines blocks on the first node, and calls `progress` with each progress report of the node.
     pub async fn mine(&self, until: Until, progress: impl FnMut(&Mined)) -> Result<Mined, ApiError> {
-        self.mine_for(&self.control.validators, until, progress).await
+        let mined = self.mine_for(&self.control.validators, until, progress).await?;
+        if mined.blocks > 1 {
+            self.control.note_skipped(mined.height)?;
+        }
+        Ok(mined)
     }
 
     /// Mines blocks, and waits until all nodes have them.

@@ -55,7 +55,7 @@ pub(crate) async fn start(
 /// Waits until a restarted neuron has submitted a new transaction, or until its axon accepts connections. `nonce` is
 /// the neuron's next nonce at the time of the restart. Returns immediately for a built-in validator. Also returns
 /// immediately for a custom validator if blocks are made only on request, because that validator may need new blocks
-/// before it acts.
+/// before it acts. Where epochs are slow, a validator only has to reach the chain.
 ///
 /// # Errors
 /// Fails if the neuron ends, or does not work in time.

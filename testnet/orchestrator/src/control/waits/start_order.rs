@@ -34,6 +34,11 @@ pub(super) fn longest_hold(limit: Duration) -> Duration {
     limit / 3 * 2
 }
 
+/// Whether the program of this neuron has yet to be released.
+pub(crate) fn is_held_back(neuron: &NeuronRecord) -> bool {
+    File::open(neuron.folder().start_lock()).is_ok_and(|lock| lock.try_lock_shared().is_err())
+}
+
 /// Holds back the custom validators among these neurons, which have not been started yet.
 pub(crate) fn hold_back<'n>(
     neurons: impl Iterator<Item = &'n NeuronRecord>,

@@ -203,7 +203,7 @@ pub async fn saying<T>(record: &NetworkRecord, screen: &mut Screen, work: impl F
             program_warnings::print_once(shim_problems::warning(record), screen);
 
             let awaited = Awaited::of(record).await;
-            let summary = awaited.summary().unwrap_or_else(|| "its next block".into());
+            let summary = awaited.summary().unwrap_or_else(|| "the programs to start, or a block".into());
             screen.progress(&format!(
                 " waiting for {summary} · {:.0} s{}",
                 screen.seconds(),

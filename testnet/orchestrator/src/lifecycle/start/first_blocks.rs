@@ -1,15 +1,17 @@
-//! Mines the first blocks of a new development network, so that it starts without waiting for their slots.
+//! Mines the first blocks of a new development network, so that it starts without waiting for their slots, or
+//! for the rate limit on weights.
 
 use super::{NewNetwork, runs_neurons, start_neurons};
 use crate::{
-    base::{request_failure, system_failure, unwritable},
+    base::{Screen, request_failure, system_failure, unwritable},
     control::{Paused, Then, TimeControl, allow_until, stays_online, working_validators},
-    disk::{NetworkRecord, NeuronRecord},
+    disk::{NetworkRecord, NeuronRecord, isolation},
     launch::Options,
-    observe::Node,
+    observe::{Node, neuron_facts::Look},
 };
 use std::time::Duration;
-use taonet_api::{ApiError, proto::Production};
+use taonet_api::{ApiError, Client, proto::Production};
+use taonet_chain::params::ParamId;
 use tokio::time::{sleep, timeout};
 
 /// Each mined block sets the network's clock ahead by up to a slot. So nothing is mined if a slot has more milliseconds
@@ -24,6 +26,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(4);
 
 /// With more nodes, votes that are sent while the nodes still connect are late, and slow down the handshakes.
 const FEW_NODES: usize = 16;
+
+/// A start mines past a rate limit of at most this many blocks, which is a day on mainnet.
+const LONGEST_RATE_LIMIT: u64 = 7_200;
 
 /// Whether the nodes should connect to each other before they vote.
 pub(super) fn connects_first(record: &NetworkRecord) -> bool {
@@ -74,6 +79,57 @@ pub(super) async fn skips_slots(
     // The tests of the SDK wait for block 1 of a localnet.
     let is_fast = record.slot_ms <= FAST_SLOT_MS && !options.is_localnet() && !options.held;
     Ok(is_fast && nodes[0].client.network_kind().await.map_err(request_failure)?.is_open())
+}
+
+/// Mines until the validators that use the SDK may send their first weights, unless the user has chosen the block time.
+///
+/// The chain takes the first weights of a genesis validator at once. But SDK 10, and many validators themselves, wait
+/// until more blocks than the rate limit have passed since `last_update`.
+pub(super) async fn pass_rate_limits(
+    record: &NetworkRecord,
+    node: &Node,
+    options: &Options,
+    screen: &mut Screen,
+) -> Result<(), ApiError> {
+    // A scenario makes all blocks itself.
+    if options.held || !options.allows_early_blocks() {
+        return Ok(());
+    }
+
+    let Some(height) = end_of_rate_limits(record, &node.client).await.map_err(request_failure)? else {
+        return Ok(());
+    };
+    if !node.client.network_kind().await.map_err(request_failure)?.is_open() {
+        return Ok(());
+    }
+
+    let control = TimeControl::of(record).await?;
+    if let Some(reached) = control.skip_to(height, Production::Interval).await.map_err(request_failure)? {
+        screen.done("blocks", format!("mined to block {reached}, past the rate limit for weights"));
+    }
+    Ok(())
+}
+
+/// The first height at which no validator that uses the SDK has to wait with its first weights. `None` if none has to.
+async fn end_of_rate_limits(record: &NetworkRecord, client: &Client) -> Result<Option<u64>, ApiError> {
+    let uses_sdk = |neuron: &&NeuronRecord| {
+        neuron.is_validator() && neuron.sdk == Some(true) && isolation::runs_program(neuron)
+    };
+
+    let mut look = Look::new(client);
+    let mut end = None;
+    for validator in record.neurons.iter().filter(uses_sdk) {
+        // A forked validator has weights already, and the fork must not pass the epoch in which they count.
+        let chain = look.at(validator, None).await?.chain;
+        let Some(chain) = chain.filter(|chain| !chain.has_set_weights()) else { continue };
+
+        let limit: u64 = client.parameter(Some(validator.netuid), ParamId::weights_set_rate_limit).await?;
+        let last_limited = chain.last_update.saturating_add(limit);
+        if (1..=LONGEST_RATE_LIMIT).contains(&limit) && chain.height <= last_limited {
+            end = end.max(Some(last_limited + 1));
+        }
+    }
+    Ok(end)
 }
 
 /// Starts all neurons. If they are built in, mines a block as soon as all miners have sent their addresses.

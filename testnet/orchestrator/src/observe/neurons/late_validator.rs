@@ -1,5 +1,6 @@
 //! The hints for a validator that runs, but is late with its weights. Each is given only where it can help.
 
+use super::missed_blocks::{has_missed, may_poll_faster};
 use crate::{
     disk::{NeuronRecord, sleeps},
     observe::logs::failure::ends_with_error,
@@ -8,9 +9,6 @@ use std::time::Duration;
 
 /// The limit on sleeps that suits a program which does not wait for a certain block.
 const SHORT_SLEEP: Duration = Duration::from_secs(1);
-
-/// The limit with which a program that polls sees nearly every block.
-const POLLING_SLEEP: Duration = Duration::from_millis(20);
 
 /// What may help. `holds_blocks` says that the user has made the blocks wait for its weights. There is no hint for a
 /// validator that has just logged an error, which explains more than a sleep would.
@@ -27,7 +25,7 @@ pub(crate) fn hint(validator: &NeuronRecord, holds_blocks: bool) -> Option<Strin
         );
     }
 
-    hints.push(if validator.folder().missed_blocks().is_set() && may_poll_faster(validator) {
+    hints.push(if has_missed(validator) && may_poll_faster(validator) {
         "if it polls for a certain block, set `max_sleep = \"20ms\"`"
     } else if sleeps::may_exceed(validator, SHORT_SLEEP) {
         "if its Python code sleeps for long, set `max_sleep = \"1s\"` under [[subnet]] (in Python, max_sleep=1)"
@@ -35,9 +33,4 @@ pub(crate) fn hint(validator: &NeuronRecord, holds_blocks: bool) -> Option<Strin
         "if it watches the clock, or is not written in Python, give it a shorter interval"
     });
     Some(hints.join("; "))
-}
-
-/// Whether a lower limit on its sleeps would let a program see more blocks.
-pub(super) fn may_poll_faster(neuron: &NeuronRecord) -> bool {
-    sleeps::may_exceed(neuron, POLLING_SLEEP)
 }
