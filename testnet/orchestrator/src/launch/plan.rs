@@ -14,6 +14,7 @@
 pub(crate) mod assignment;
 mod fork;
 pub(super) mod limits;
+pub(crate) mod missed_slots;
 pub(crate) mod nodes;
 mod variant;
 
@@ -369,6 +370,11 @@ pub(crate) fn make_with(
 pub(crate) fn with_new_settings(mut genesis: Genesis) -> Genesis {
     for setting in [taonet_chain::extrinsic::header::SETTING, "all_precompiles"] {
         genesis.params.entry(setting.to_owned()).or_insert(true.into());
+    }
+    if genesis.consensus == ConsensusMode::Stake {
+        // Stake stays when its node is gone, so elections alone would never unseat an absent authority.
+        let limit = missed_slots::limit(genesis.timing);
+        genesis.params.entry("max_missed_slots".to_owned()).or_insert(limit.into());
     }
     genesis.for_new_network()
 }

@@ -24,7 +24,7 @@ pub mod newcomer;
 use super::{P2P_PORT, RPC_PORT};
 use crate::{
     disk::NeuronRecord,
-    launch::plan::{invalid, with_new_settings},
+    launch::plan::{invalid, missed_slots, with_new_settings},
 };
 use keyring::{Keyring, new_key};
 use serde::Serialize;
@@ -34,7 +34,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_api::secrets::save_key;
-use taonet_chain::{AccountId, ConsensusMode, Genesis, Keypair, Timing};
+use taonet_chain::{AccountId, Genesis, Keypair, Timing};
 use taonet_node::config::{FILE_NAME, Settings, create_never_signed};
 use taonet_p2p::Address;
 use taonet_simulator::network_file::NetworkSpec;
@@ -42,12 +42,6 @@ use taonet_support::files;
 
 /// The parameter that reserves development calls for governance.
 const RESTRICT_DEV: &str = "restrict_dev";
-
-/// An elected authority of an exported network may be away for about this long, or longer, before it loses its seat.
-const TOLERATED_ABSENCE_MS: u64 = 5 * 60_000;
-
-/// However slow the blocks are, it loses its seat only after it has missed this many of its slots in a row.
-const MIN_MISSED_SLOTS: u64 = 10;
 
 /// From this block time on, a network has mainnet's timeouts, which leave time for slow links.
 const SLOW_BLOCKS_MS: u64 = 1_000;
@@ -134,29 +128,20 @@ fn timing(slot_ms: u64) -> Timing {
 
 /// The value of the parameter `max_missed_slots` that suits this block time.
 pub fn max_missed_slots(slot_ms: u64) -> u64 {
-    // Only an authority with less than a third of the power can be jailed, so on average at most every third slot is
-    // its own. In each of those, the others also wait for its proposal.
-    let between_misses_ms = slot_ms.saturating_mul(3).saturating_add(timing(slot_ms).propose_ms);
-    TOLERATED_ABSENCE_MS.div_ceil(between_misses_ms).max(MIN_MISSED_SLOTS)
+    missed_slots::limit(timing(slot_ms))
 }
 
 /// The genesis of a description, still with its public keys.
 fn genesis(setup: &NetworkSpec) -> io::Result<Genesis> {
-    let mut genesis = with_new_settings(setup.genesis_without_additions().map_err(invalid)?);
+    let mut genesis = setup.genesis_without_additions().map_err(invalid)?;
+    genesis.timing = timing(setup.network.slot_ms.unwrap_or(Timing::MAINNET.slot_ms));
 
-    let slot_ms = setup.network.slot_ms.unwrap_or(Timing::MAINNET.slot_ms);
-    genesis.timing = timing(slot_ms);
-
-    // The network file has the last word on both parameters.
+    // The network file has the last word.
     genesis.params.entry(RESTRICT_DEV.to_owned()).or_insert(true.into());
-    if genesis.consensus == ConsensusMode::Stake {
-        // Stake stays when its node is gone, so elections alone would never unseat an absent authority.
-        genesis.params.entry("max_missed_slots".to_owned()).or_insert(max_missed_slots(slot_ms).into());
-    }
 
     // The chain's time begins whenever the user starts the nodes.
     genesis.timestamp_ms = 0;
-    Ok(genesis)
+    Ok(with_new_settings(genesis))
 }
 
 /// Writes the files of a node with a new key into `dir`.
