@@ -132,7 +132,7 @@ wait
 # shellcheck source=scripts/test/hosts-community.sh
 . "$repository/scripts/test/hosts-community.sh"
 
-page=$(code 5 | sed 's/\(.*\)# on \([0-9.]*\)$/on \2 \1/')
+page=$(code 6 | sed 's/\(.*\)# on \([0-9.]*\)$/on \2 \1/')
 eval "$page"
 
 # A node that starts late observes some blocks before it votes. Until then the others cannot do without n3.

@@ -191,6 +191,10 @@ impl FailedCall<'_> {
                 Some(netuid) => threshold::for_weights(state, netuid, origin),
                 None => error.remedy().to_owned(),
             },
+            (NeuronNoValidatorPermit, _) => match self.netuid {
+                Some(netuid) => threshold::for_permit(state, netuid, origin),
+                None => error.remedy().to_owned(),
+            },
             (NotEnoughStakeToSetChildkeys, _) => threshold::for_children(state),
             (IncorrectWeightVersionKey, _) => {
                 "Use a --version-key of at least weights_version_key.".into()

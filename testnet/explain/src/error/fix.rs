@@ -20,13 +20,23 @@ pub struct Attempt {
     pub can_mine: bool,
     /// What it offered on top of the fee.
     pub tip: Tao,
+    /// The accounts of the user's own nodes.
+    pub nodes: Vec<AccountId>,
 }
 
 impl Attempt {
-    /// An attempt without a tip, by a user who has named every key and cannot mine.
+    /// An attempt without a tip, by a user who has named every key, has no nodes and cannot mine.
     pub fn new(origin: AccountId, call: Call, error: Option<CallError>) -> Attempt {
-        let tip = Tao::ZERO;
-        Attempt { origin, call, error, tip, has_default_key: false, omitted_hotkey: None, can_mine: false }
+        Attempt {
+            origin,
+            call,
+            error,
+            has_default_key: false,
+            omitted_hotkey: None,
+            can_mine: false,
+            tip: Tao::ZERO,
+            nodes: Vec::new(),
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod accounts;
 mod amounts;
+mod stake;
 mod steps;
 
 use super::{
@@ -20,6 +21,9 @@ impl FailedCall<'_> {
     pub(super) fn fixes(&self) -> Vec<Fix> {
         use CallError::*;
         let fixes = match self.error {
+            HotKeyAccountNotExists if matches!(self.call, Call::JoinAuthorities { .. }) => {
+                self.node_as_candidate()
+            }
             HotKeyAccountNotExists | NonAssociatedColdKey | HotKeyNotRegisteredInSubNet | NotCandidate
                 if self.omitted_hotkey().is_some() =>
             {

@@ -107,7 +107,7 @@ pub(super) async fn foresee(
     }
 
     let stops_chain = warn_of_missing_nodes(session, status, call, &before.set, &after.set).await;
-    let depends_on_guests = warn_of_guests(session, &before.set, &after.set, is_dry_run).await;
+    let depends_on_guests = warn_of_guests(session, &before.set, &after, is_dry_run).await;
     Ok(depends_on_guests || stops_chain)
 }
 
@@ -182,7 +182,7 @@ async fn without_node(
 async fn warn_of_guests(
     session: &Session,
     before: &AuthoritySet,
-    after: &AuthoritySet,
+    after: &FutureAuthorities,
     is_dry_run: bool,
 ) -> bool {
     // A network that is not shared has no team.
@@ -192,14 +192,20 @@ async fn warn_of_guests(
         |account: &str| team.members.iter().any(|member| member.api_port != 0 && member.account == account);
 
     // Warn only if the dependence on guests is new.
-    let Some(sentence) = dependence(after, is_own) else { return false };
+    let Some(sentence) = dependence(&after.set, is_own) else { return false };
     if dependence(before, is_own).is_some() {
         return false;
     }
 
-    let remedy = "To avoid that, keep more than two thirds of the power on the network's own nodes, for example with \
-         --authority //Bob=10.";
-    session.output.warn(for_stderr("warning: ", &format!("after this, {sentence}. {remedy}")).trim_end());
+    let how = match after.mode {
+        ConsensusMode::Authority => "give them more in `authorities set`, as in --authority //Bob=10",
+        ConsensusMode::Stake => "on root, stake more with them, or less with guest nodes",
+    };
+    let text = format!(
+        "after this, {sentence}. To avoid that, keep more than two thirds of the power on the network's own \
+         nodes: {how}."
+    );
+    session.output.warn(for_stderr("warning: ", &text).trim_end());
 
     if let Some(mut record) = lookup::record(session.names.global())
         && !is_dry_run
@@ -209,7 +215,8 @@ async fn warn_of_guests(
     true
 }
 
-/// A note that names the future authorities, if the call switches the consensus mode or leaves too few candidates.
+/// A note on the outcome of the elections, if the call switches the consensus mode, leaves too few candidates, adds a
+/// candidate, or is ignored.
 fn note(call: &Call, before: &FutureAuthorities, after: &FutureAuthorities, names: &Names) -> Option<String> {
     let set = &after.set;
     let percent = |power: u64| taonet_explain::figures::percent(power as f64 / set.total() as f64);
@@ -233,10 +240,21 @@ fn note(call: &Call, before: &FutureAuthorities, after: &FutureAuthorities, name
         )))
     } else if after.mode == ConsensusMode::Stake && matches!(call, Call::SetAuthorities { .. }) {
         Some(pastable(
-            "this list is ignored while authorities are elected. It applies after `taonet \
-             authorities set-mode authority`. An elected \
-             authority that stays offline loses its seat once it has missed too many slots (see max_missed_slots)",
+            "this list is ignored while authorities are elected, and applies after `taonet authorities set-mode \
+             authority`. Until then, a node gets a seat with stake on root and `taonet authorities join -H NODE`, and \
+             gives it up with `taonet authorities leave -H NODE`",
         ))
+    } else if let (ConsensusMode::Stake, true, Call::JoinAuthorities { hotkey }) =
+        (after.mode, after.is_chosen, call)
+    {
+        let name = names.show(hotkey);
+        Some(match set.power(hotkey) {
+            0 => format!("{name} will not be elected until it has more stake on root than an authority"),
+            power => format!(
+                "once elected, {name} has {} of the voting power, and proposes that share of the blocks",
+                percent(power)
+            ),
+        })
     } else {
         None
     }

@@ -14,6 +14,7 @@
 pub(crate) mod coldkey_swap;
 pub(crate) mod halving;
 mod keys;
+mod receivers;
 mod stakes;
 
 use super::{proxy_calls, session::Session};
@@ -87,6 +88,7 @@ pub(crate) async fn print(session: &Session, signer: AccountId, call: &Call, exe
 
     let mut remarks = stakes::of_trade(&executed_call()).unwrap_or_else(|error| vec![error.sentence]);
     remarks.extend(fixed_remark(call).map(str::to_owned));
+    remarks.extend(receivers::note(session, call).await);
     if matches!(call, Call::DevFund { .. } | Call::ForceSetBalance { .. }) {
         remarks.extend(halving::note(&session.client, executed.height).await);
     }

@@ -59,6 +59,7 @@ impl Session {
                 .filter(|_| is_own_hotkey),
             tip: invocation.map_or(Tao::ZERO, |invocation| invocation.tip),
             can_mine: lookup::record(self.names.global()).is_some(),
+            nodes: self.names.nodes(),
             ..attempt(error, signer, call)?
         };
 

@@ -73,11 +73,16 @@ pub(super) async fn explain(
     }
 
     let name = session.names.show(&actor);
+    let remedy = if matches!(call, Call::JoinAuthorities { .. }) {
+        format!("An authority needs a node. Choose the key of a node with {flag}.")
+    } else {
+        format!(
+            "Choose the hotkey with {flag}. `taonet wallet balance {account}` lists the account's hotkeys and stakes."
+        )
+    };
     Ok(Some(ApiError {
         sentence: format!("no hotkey was specified, and {name} is not a hotkey; nothing was sent"),
-        remedy: format!(
-            "Choose the hotkey with {flag}. `taonet wallet balance {account}` lists the account's hotkeys and stakes."
-        ),
+        remedy,
         ..error.clone()
     }))
 }

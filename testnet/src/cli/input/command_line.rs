@@ -4,6 +4,7 @@
 //! 1. A suggested command names no network. `layout::pastable` adds that.
 //! 2. The typed command is repeated with its corrections, unless it may contain a secret. Error messages end up in
 //!    terminal histories and CI logs.
+//! 3. `--yes` is not repeated, because the user has confirmed only what they typed.
 
 use std::ops::Range;
 use taonet_support::text::quoted;
@@ -14,6 +15,9 @@ pub(crate) type Flag = &'static [&'static str];
 pub(crate) const KEY: Flag = &["-k", "--key", "--wallet-name"];
 pub(crate) const NETUID: Flag = &["-u", "--netuid"];
 const TOKEN: Flag = &["--token"];
+
+/// The spellings of the flag that skips confirmations.
+const YES: [&str; 2] = ["-y", "--yes"];
 
 /// The arguments of this process, and the corrections that a hint has made to them.
 #[derive(Clone)]
@@ -75,7 +79,8 @@ impl CommandLine {
         let can_repeat = !self.words.is_empty() && !self.has(TOKEN) && !self.words.iter().any(is_hidden);
 
         if can_repeat && !self.corrections.is_empty() {
-            let words = Vec::from_iter(self.words.iter().map(|word| quoted(word)));
+            let words = self.words.iter().filter(|word| !YES.contains(&word.as_str()));
+            let words = Vec::from_iter(words.map(|word| quoted(word)));
             return run(&[first, &[format!("taonet {}", words.join(" "))]].concat()) + ".";
         }
 

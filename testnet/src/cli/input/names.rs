@@ -1,10 +1,10 @@
 //! Resolves the names of keys, accounts, neurons and subnets. Command arguments and command output use the same names.
 //!
 //! A key can be given as a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file with a seed, or a
-//! name. The name can belong to a neuron (`m5`), a node (`n2`), a development account (`alice`), or a key from
-//! `taonet wallet create`. Transactions can also be signed with a mnemonic, or with a key file from a wallet of the
-//! Bittensor SDK. An account can be given in any of these forms, as an SS58 address, or as a public key
-//! ([`hex_accounts`]).
+//! name. The name can belong to a neuron (`m5`), a node (`n2`), a guest node of this computer, a development account
+//! (`alice`), or a key from `taonet wallet create`. Transactions can also be signed with a mnemonic, or with a key file
+//! from a wallet of the Bittensor SDK. An account can be given in any of these forms, as an SS58 address, or as a
+//! public key ([`hex_accounts`]).
 //!
 //! Rules:
 //! 1. Names come from the user's keys, the network's neurons, and the development accounts. A plain URI such as
@@ -38,6 +38,7 @@ mod neuron_keys;
 mod public_keys;
 mod suggestions;
 mod two_accounts;
+mod unknown_keys;
 
 use super::{
     command_line::may_be_secret,
@@ -51,7 +52,7 @@ use std::{
     any::TypeId,
     collections::BTreeSet,
     ffi::OsString,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{
         Arc, Mutex, MutexGuard, OnceLock, PoisonError,
         atomic::{AtomicBool, Ordering},
@@ -74,7 +75,7 @@ use taonet_orchestrator::disk::{
     names,
 };
 use taonet_simulator::{
-    network_file::keys::{KeyName, address, is_like_address},
+    network_file::keys::{KeyName, address},
     scenario::file::nearest,
 };
 use taonet_support::layout::pastable;
@@ -217,6 +218,18 @@ impl Names {
         self.search(|entry| entry.name == name).is_some_and(|entry| self.known().nodes.contains(&entry))
     }
 
+    /// The accounts of the network's nodes on this computer.
+    pub(crate) fn nodes(&self) -> Vec<AccountId> {
+        // A search that fails reads the network's names.
+        self.search(|_| false);
+        self.known().nodes.iter().filter_map(Name::account).collect()
+    }
+
+    /// The key file of this computer's guest node with this account.
+    fn guest_key_file(&self, account: &AccountId) -> Option<PathBuf> {
+        self.known().guests.iter().find(|guest| guest.account == *account).map(|guest| guest.key_file.clone())
+    }
+
     /// Finds an account by its name. A known URI may be written without its slashes.
     fn find(&self, name: &str) -> Option<Name> {
         let uri = development_uri(name).map_or_else(|| format!("//{name}"), str::to_owned);
@@ -356,7 +369,7 @@ impl Names {
             return Err(self.no_key(&account));
         }
 
-        // The user's own keys come first, then files, and then the development keys that have names.
+        // The user's own keys come first, then files, and then the keys that the network's names stand for.
         if keys::is_own(text) {
             return Ok(keys::folder().join(text).display().to_string());
         }
@@ -364,7 +377,12 @@ impl Names {
             return Ok(text.to_owned());
         }
 
-        let named = self.find(text).and_then(|named| named.uri).filter(|uri| names::is_development(uri));
+        let named = self.find(text);
+        if let Some(file) = named.as_ref().and_then(|named| self.guest_key_file(&named.account()?)) {
+            return Ok(file.display().to_string());
+        }
+
+        let named = named.and_then(|named| named.uri).filter(|uri| names::is_development(uri));
         let place = named.or_else(|| development_uri(text).map(str::to_owned));
         self.check_hidden_key(text, place.as_deref());
         let place = place.ok_or_else(|| self.unknown_key(text))?;
@@ -395,21 +413,6 @@ impl Names {
         };
         let sentence = format!("{account} is only an address, and cannot sign");
         ApiError::named(Code::NotFound, ErrorName::UnknownKey, sentence, &hint)
-    }
-
-    fn unknown_key(&self, text: &str) -> ApiError {
-        let shown = quoted(text);
-        let tip = match self.known().nearest(text) {
-            Some(right) => format!("Did you mean `{right}`? "),
-            None if keys::is_name(text) && shown.contains(text) && !is_like_address(text) => {
-                format!("For a test key, whose secret is public, use `//{text}`. ")
-            }
-            None => String::new(),
-        };
-
-        let hint =
-            "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
-        ApiError::named(Code::NotFound, ErrorName::UnknownKey, format!("unknown key {shown}"), &(tip + hint))
     }
 
     /// The account that `text` names. A neuron's name means its hotkey; see also [`Names::coldkey`].

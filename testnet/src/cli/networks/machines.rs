@@ -45,9 +45,6 @@ use taonet_orchestrator::{
 use taonet_simulator::lab;
 use taonet_support::{files::MAX_DATA_BYTES, text::printable_json};
 
-/// The name of a node that joins, unless the user chooses one.
-const GUEST: &str = "guest";
-
 #[derive(Debug, Args)]
 pub(crate) struct Start {
     /// The name of a node (n0, n1, …) or of a neuron in the network file. With --join, any name [default: guest]
@@ -94,7 +91,7 @@ impl Start {
     async fn exec(self, global: &Global) -> Result<Infallible, CliError> {
         let home = Home::find();
         let mut screen = Output::from(global).screen();
-        let name = self.name.as_deref().unwrap_or(GUEST);
+        let name = self.name.as_deref().unwrap_or(guest_node::DEFAULT_NAME);
         let access = Access { insecure: self.insecure, ..global.access.clone() };
         let failed = |error: io::Error| match error.kind() {
             io::ErrorKind::InvalidInput => CliError::usage(error, "See `taonet start --help`."),

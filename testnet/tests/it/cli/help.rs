@@ -122,7 +122,7 @@ fn the_names_of_a_network_are_explained_and_suggested() {
         ("stake add -H vala -u text --amount 1", "Did you mean `val-a`?"),
         ("stake add -H val-a -u txt --amount 1", "did you mean `text`?"),
         ("wallet transfer --to alise --amount 1", "Did you mean `Alice`?"),
-        ("wallet transfer --to zoe --amount 1", "use `//zoe`"),
+        ("wallet transfer --to zoe --amount 1", "`//zoe` is a separate test key"),
         ("explain neuron m1", "m1 is a miner from `taonet up --subnets tour`"),
         ("explain neuron //Bob", "Register it"),
     ] {

@@ -1,5 +1,7 @@
 //! Every hint works: its commands are pasted into a shell as they are printed, and the original task then succeeds.
 
+mod intent;
+
 use crate::support::home::{Home, TAONET, said, text, until};
 use serde::Deserialize;
 use serde_json::Value;
@@ -299,10 +301,10 @@ fn an_empty_wallet_is_told_how_much_it_needs_on_each_kind_of_network() {
     let needs = "Fund poor: it has 0.0000 τ, and needs about 5.0001 τ with the fee.";
 
     shell.prepare(&["wallet create poor"]);
-    shell.says(transfer, &format!("{needs} Run `taonet dev fund poor 10`"));
-    shell.says(&format!("{transfer} --tip 7"), "about 12.0001 τ with the fee. Run `taonet dev fund poor 20`");
+    shell.says(transfer, &format!("{needs} Run `taonet dev fund poor 6`"));
+    shell.says(&format!("{transfer} --tip 7"), "about 12.0001 τ with the fee. Run `taonet dev fund poor 13`");
     shell.prepare(&[RESTRICT]);
-    shell.says(transfer, &format!("{needs} Run `taonet dev fund poor 10 -k //Alice`"));
+    shell.says(transfer, &format!("{needs} Run `taonet dev fund poor 6 -k //Alice`"));
 
     // A later obstacle is not foretold, and a stake that is missing comes before its fee.
     shell.says("stake add -u 9 -H val-a --amount 1 -k poor", "Fund poor: it has 0.0000 τ");

@@ -1,5 +1,6 @@
 //! A colleague cannot stop or mislead the owner of a shared network, and each remedy works where its reader stands.
 
+mod elections;
 mod lost_quorum;
 
 use crate::{

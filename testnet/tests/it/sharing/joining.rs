@@ -136,7 +136,10 @@ fn sharing_needs_consent_and_free_ports_and_only_a_shared_network_can_be_joined(
     drop(taken);
     let network = home.up_in_real_time(&["--name", "a", "--bare"]);
     let rpc = text(&nodes(&network)[0], "rpc").to_owned();
-    assert!(refusal(&home, &format!("start --join {rpc}")).contains("is not shared"));
+    let hint = refusal(&home, &format!("start --join {rpc}"));
+    for phrase in ["is not shared", "taonet down --keep a", "taonet up -d --name a --insecure --listen"] {
+        assert!(hint.contains(phrase), "{hint}");
+    }
     assert!(refusal(&home, &format!("up -d --name a --listen {address}")).contains("down --keep a"));
     run(&home, "down --keep a");
     let output = home.taonet(&["up", "-d", "--name", "a", "--listen", &address, "--insecure"]);

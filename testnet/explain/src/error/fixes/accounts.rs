@@ -9,6 +9,7 @@ use std::cmp::Reverse;
 use taonet_chain::{
     AccountId, Call, CallError, Inner,
     ledger::{
+        authorities,
         governance::{HOLDERS, governance},
         locks, neurons, stakes,
     },
@@ -122,6 +123,33 @@ impl FailedCall<'_> {
             _ => [stakes::owned_hotkeys(state, origin), stakes::staking_hotkeys(state, origin)].concat(),
         };
         self.each_hotkey(&format!("Choose a hotkey with {flag}"), hotkeys, Change::Hotkey)
+    }
+
+    /// For a candidate that is no hotkey. A seat without a node can stop the chain, so only nodes are proposed.
+    pub(super) fn node_as_candidate(&self) -> Option<Vec<Fix>> {
+        let FailedCall { state, origin, call, attempt, .. } = *self;
+        let claim = |hotkey| match stakes::owner(state, &hotkey) {
+            Some(_) => Vec::new(),
+            None => self.send(*origin, Call::TryAssociateHotkey { hotkey }),
+        };
+
+        let hotkey = hotkey_of(call)?;
+        if attempt.nodes.contains(&hotkey) {
+            let reason = format!("{} must become a hotkey first.", self.name(&hotkey));
+            return Some(vec![Fix::first(&reason, claim(hotkey))]);
+        }
+        if self.omitted_hotkey().is_none() && !self.has_coldkey_as_hotkey() {
+            return self.claim_hotkey();
+        }
+
+        let candidates = authorities::candidates(state);
+        let is_free = |node: &&AccountId| candidates.iter().all(|(candidate, _)| candidate != *node);
+        let fix = |node: &AccountId| Fix {
+            reason: format!("An authority needs a node. Choose one with -H, such as {}.", self.name(node)),
+            steps: claim(*node),
+            change: Some(Change::Hotkey(*node)),
+        };
+        Some(attempt.nodes.iter().filter(is_free).take(MAX_HOTKEYS).map(fix).collect())
     }
 
     /// For a call that names `coldkey` where it needs a hotkey. Hotkeys on the call's subnet come first.

@@ -4,7 +4,7 @@ use crate::{
     error::{
         failed_call::FailedCall,
         fix::{Fix, Step, hotkey_of},
-        funds::round_amounts,
+        funds::rounded_up,
     },
     grouped,
 };
@@ -13,8 +13,7 @@ use taonet_chain::{
     ledger::{
         accounts::balance,
         governance::{governance, safe_mode},
-        params, stakes,
-        subnets::{self, ROOT},
+        params, stakes, subnets,
     },
     params::{Param, ParamId, Scope},
 };
@@ -29,9 +28,6 @@ const SHORT_WAIT: u64 = 1_000;
 /// The most blocks that a hint suggests mining.
 const LONG_WAIT: u64 = 50_000;
 
-/// The amounts that are tried for a validator permit, in TAO. They are few, because each trial runs an epoch.
-const STAKES_FOR_PERMIT: [u64; 3] = [10, 1_000, 100_000];
-
 /// The proxy types that are proposed, narrowest first.
 const PROXY_TYPES: [ProxyType; 6] = [
     ProxyType::Staking,
@@ -44,7 +40,7 @@ const PROXY_TYPES: [ProxyType; 6] = [
 
 impl FailedCall<'_> {
     /// The steps that make a call, including the TAO that its signer needs.
-    fn send(&self, signer: AccountId, call: Call) -> Vec<Step> {
+    pub(super) fn send(&self, signer: AccountId, call: Call) -> Vec<Step> {
         let funding = self.funding(signer, &call);
         funding.into_iter().chain([Step::Send { signer, call: call.into() }]).collect()
     }
@@ -58,7 +54,7 @@ impl FailedCall<'_> {
     fn funding(&self, account: AccountId, call: &Call) -> Option<Step> {
         let needs = self.needed(account, call)?;
         let lacks = needs.checked_sub(balance(self.state, &account).units()).filter(|lacks| *lacks > 0)?;
-        let units = round_amounts(RAO_PER_TAO).find(|units| *units >= lacks + MARGIN)?;
+        let units = rounded_up(lacks.checked_add(MARGIN)?)?;
         Some(self.as_developer(Call::DevFund { account, amount: Tao::new(units) }))
     }
 
@@ -96,7 +92,7 @@ impl FailedCall<'_> {
     }
 
     /// The hotkey that the call names or that signs it, and the coldkey that would pay for that hotkey.
-    fn hotkey_and_coldkey(&self) -> (AccountId, AccountId) {
+    pub(super) fn hotkey_and_coldkey(&self) -> (AccountId, AccountId) {
         let FailedCall { state, origin, call, .. } = *self;
         let hotkey = hotkey_of(call).unwrap_or(*origin);
 
@@ -111,35 +107,6 @@ impl FailedCall<'_> {
 
         let reason = format!("{} must be registered on subnet {netuid} first.", self.name(&hotkey));
         Some(vec![Fix::first(&reason, self.send(coldkey, Call::BurnedRegister { netuid, hotkey }))])
-    }
-
-    fn stake(&self, units: u64) -> Vec<Step> {
-        let netuid = self.netuid.unwrap_or(ROOT);
-        let (hotkey, coldkey) = self.hotkey_and_coldkey();
-        self.send(coldkey, Call::AddStake { hotkey, netuid, amount: Tao::new(units) })
-    }
-
-    pub(super) fn stake_more(&self) -> Option<Vec<Fix>> {
-        let reason = self.describe();
-        let fix = |units| Fix::first(&reason, self.stake(units));
-
-        // On other networks, a purchase needs a price limit, which is the user's decision.
-        let is_development = NetworkKind::of(self.state).is_development();
-        is_development.then(|| round_amounts(RAO_PER_TAO).map(fix).collect())
-    }
-
-    pub(super) fn earn_permit(&self) -> Option<Vec<Fix>> {
-        let epoch = vec![Step::RunEpoch { netuid: self.netuid? }];
-        let mut fixes = vec![Fix::first("The hotkey gets its permit in the next epoch.", epoch.clone())];
-
-        for tao in STAKES_FOR_PERMIT {
-            let steps = [self.stake(tao * RAO_PER_TAO), epoch.clone()].concat();
-            fixes.push(Fix::first(
-                "At each epoch, validator permits go to the hotkeys with the most stake.",
-                steps,
-            ));
-        }
-        Some(fixes)
     }
 
     pub(super) fn add_proxy(&self) -> Option<Vec<Fix>> {

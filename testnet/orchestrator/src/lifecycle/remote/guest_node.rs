@@ -15,7 +15,7 @@
 use super::{P2P_PORT, RPC_PORT};
 use crate::{
     base::{NodeDir, Ports, Screen, unwritable},
-    disk::{Home, sdk},
+    disk::{Home, check_name, sdk},
 };
 use std::{
     fs, io,
@@ -23,8 +23,13 @@ use std::{
     path::{Path, PathBuf},
     time::Duration,
 };
-use taonet_api::{ApiError, ErrorName, client::Access, proto::GetTeamRequest, secrets::save_key};
-use taonet_chain::{Code, Genesis, Keypair};
+use taonet_api::{
+    ApiError, ErrorName,
+    client::Access,
+    proto::GetTeamRequest,
+    secrets::{load_account, save_key},
+};
+use taonet_chain::{AccountId, Code, Genesis, Keypair};
 use taonet_node::{
     config::{NodeConfig, P2pTable, RpcTable, Settings, create_never_signed},
     team::{Joined, Member, Team},
@@ -33,11 +38,47 @@ use taonet_p2p::Address;
 use taonet_support::{files, ports::check_unanswered};
 use tokio::time::timeout;
 
+/// The name of a guest node, unless the user chooses one.
+pub const DEFAULT_NAME: &str = "guest";
+
 /// What precedes the hash of the genesis in the name of the folder.
 const PREFIX: &str = "joined-";
 
 /// How long the node at the address may take to send the genesis.
 const ANSWER_TIME: Duration = Duration::from_secs(60);
+
+/// A guest node whose folder is on this computer.
+#[derive(Clone)]
+pub struct GuestNode {
+    /// The name with which it was started.
+    pub name: String,
+    /// The account of its key.
+    pub account: AccountId,
+    /// The file with its key.
+    pub key_file: PathBuf,
+}
+
+/// The guest nodes of one network, whether they run or not. `genesis` gives the hash of that network's genesis. It is
+/// called only if this computer has joined any network.
+pub fn all(home: &Home, genesis: impl FnOnce() -> Option<String>) -> Vec<GuestNode> {
+    let with_hash = |dir: PathBuf| Some((dir.file_name()?.to_str()?.strip_prefix(PREFIX)?.to_owned(), dir));
+    let own = home.folders().filter(|network| files::check_own_folder(network).is_ok());
+    let joined = Vec::from_iter(own.filter_map(with_hash));
+    if joined.is_empty() {
+        return Vec::new();
+    }
+
+    let Some(genesis) = genesis() else { return Vec::new() };
+    let networks = joined.into_iter().filter(|(short_hash, _)| genesis.starts_with(short_hash.as_str()));
+    let entries = networks.filter_map(|(_, dir)| fs::read_dir(dir).ok()).flatten().flatten();
+
+    let node = |entry: fs::DirEntry| {
+        let name = entry.file_name().into_string().ok().filter(|name| check_name(name).is_ok())?;
+        let key_file = NodeDir::at(&entry.path()).key();
+        Some(GuestNode { name, account: load_account(&key_file).ok()?, key_file })
+    };
+    entries.filter_map(node).collect()
+}
 
 /// Writes the folder of the node `name`, and returns it. `address` is a host, with or without a port and a scheme.
 pub async fn prepare(
@@ -88,7 +129,8 @@ fn url_of(address: &str) -> String {
 /// Downloads the genesis and the list of nodes, and checks the version and the genesis hash.
 async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> {
     let client = access.connect(url).await?;
-    let theirs = client.status().await?.version;
+    let status = client.status().await?;
+    let theirs = status.version;
     let ours = env!("CARGO_PKG_VERSION");
     let differs = |what: String| {
         let remedy = format!(
@@ -102,7 +144,8 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
         return Err(differs(format!("{url} is running a different version")));
     }
 
-    let answer = client.team(GetTeamRequest::default()).await?;
+    let answer = client.team(GetTeamRequest::default()).await;
+    let answer = answer.map_err(|error| with_hint_to_share(error, &status.network))?;
     let genesis = Genesis::from_toml(&client.genesis().await?.toml);
     let genesis =
         genesis.map_err(|error| differs(format!("failed to read the genesis of {url}: {error}")))?;
@@ -115,6 +158,21 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
     let joined = Some(Joined { address: url.to_owned(), token, ca, insecure });
     let members = Member::all_of(&answer, url);
     Ok((genesis, Team { instance: answer.instance, visitors: None, joined, members }))
+}
+
+/// If the network with this genesis id is not shared, says how its owner shares it without starting a new one.
+fn with_hint_to_share(error: ApiError, genesis_id: &str) -> ApiError {
+    if !error.is(ErrorName::NotShared) {
+        return error;
+    }
+
+    // The genesis of a network with a name has random digits after a dot.
+    let name = genesis_id.split('.').next().filter(|name| check_name(name).is_ok()).unwrap_or("NAME");
+    let remedy = format!(
+        "Ask its owner to run `taonet down --keep {name}`, and to resume it on an address that you can reach: \
+         taonet up -d --name {name} --insecure --listen ADDRESS"
+    );
+    ApiError { remedy, ..error }
 }
 
 fn check_stopped(dir: &Path) -> Result<(), ApiError> {

@@ -215,14 +215,16 @@ pub(crate) fn authorities(answer: &proto::Authorities, max_missed_slots: u32, na
         _ => "\nNobody misses a slot in blocks from `dev mine` or `dev warp`.\n",
     });
     let jailed = answer.accounts.iter().filter(|account| account.jail.is_some());
-    for account in jailed.filter_map(|standing| standing.account.parse().ok()) {
+    for standing in jailed {
+        let Ok(account) = standing.account.parse() else { continue };
+
         // Without the authority's own key, its coldkey can sign.
-        let hotkey = if names.has_key_of(&account) {
-            String::new()
+        let command = if names.has_key_of(&account) {
+            names.signed_command("authorities unjail", &account)
         } else {
-            format!(" -H {}", names.argument(&account))
+            let arguments = format!("authorities unjail -H {}", names.argument(&account));
+            names.signed_command(&arguments, &standing.coldkey.parse().unwrap_or(account))
         };
-        let command = names.signed_command(&format!("authorities unjail{hotkey}"), &account);
         text += &legend(format!("\nTo release a jailed authority: {command}\n"));
     }
     text

@@ -7,13 +7,14 @@
 //! The order of the entries is their priority. An account is shown under its first name, and a name belongs to the
 //! first account that has it. `Known::find` and `table` must agree on that.
 
+use super::{ask, development_uri};
 use crate::cli::input::{
     keys,
     lookup::{self, record},
     shared_network,
 };
 use std::{collections::HashSet, time::Instant};
-use taonet_api::secrets;
+use taonet_api::{Client, secrets};
 use taonet_chain::{
     AccountId,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
@@ -24,11 +25,12 @@ use taonet_explain as explain;
 use taonet_node::cli::Global;
 use taonet_orchestrator::{
     disk::{
-        NetworkRecord, NeuronRecord,
+        Home, NetworkRecord, NeuronRecord,
         accounts::{Named, hotkey_lines, lines, numbered_node_lines},
         names,
     },
     launch::plan,
+    lifecycle::guest_node::{self, GuestNode},
 };
 use taonet_simulator::{network_file::Preset, scenario::file::nearest};
 
@@ -62,6 +64,8 @@ pub(super) struct Known {
     pub(super) in_use: Vec<String>,
     /// The entries of the nodes. They are among the fallbacks.
     pub(super) nodes: Vec<Name>,
+    /// The guest nodes with which this computer has joined the network. They are among `nodes`.
+    pub(super) guests: Vec<GuestNode>,
     /// Whether the network is made for users of the SDK.
     pub(super) is_for_sdk: bool,
     pub(super) read_at: Option<Instant>,
@@ -120,6 +124,11 @@ impl Known {
             self.add(&new);
             return;
         }
+
+        self.guests = guests(global);
+        let line = |guest: &GuestNode| Named::line(guest.account, &guest.name, "");
+        let guest_lines: String = self.guests.iter().map(line).collect();
+        self.add_nodes(&guest_lines);
 
         self.add(&first);
         self.in_use = self.add(&network).iter().filter_map(|entry| entry.uri.clone()).collect();
@@ -206,6 +215,19 @@ impl NetworkNames {
             neurons,
         })
     }
+}
+
+/// This computer's guest nodes on the selected network, except those with the name of a development account.
+fn guests(global: &Global) -> Vec<GuestNode> {
+    let genesis = || match record(global) {
+        Some(record) => Some(record.genesis),
+        // If the node does not answer, the command's own request says why.
+        None => ask(global, Client::status).ok().map(|status| status.genesis),
+    };
+
+    let mut guests = guest_node::all(&Home::find(), genesis);
+    guests.retain(|guest| development_uri(&guest.name).is_none());
+    guests
 }
 
 /// The URIs of the neurons whose names every network knows.

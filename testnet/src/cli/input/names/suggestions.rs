@@ -44,6 +44,9 @@ impl Names {
         if let Some(entry) = self.search(|entry| entry.key == key && can_sign(entry)) {
             return self.with_suffix(entry.name, account);
         }
+        if let Some(file) = self.guest_key_file(account) {
+            return self.of_account(account).unwrap_or_else(|| file.display().to_string());
+        }
 
         // A localnet uses the SDK's development keys, which have no names.
         let mut of_sdk = DEV_ACCOUNTS.into_iter().map(|uri| format!("{}{uri}", secrets::OF_SDK));

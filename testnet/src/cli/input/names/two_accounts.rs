@@ -8,7 +8,7 @@
 //!    network does not know.
 //! 5. A genesis funds `//ann` even if ann has the SDK's keys. Then a balance alone does not make `//ann` known.
 
-use super::{Names, address_book::Name, ask, hex_accounts::exists};
+use super::{Names, address_book::Name, ask, hex_accounts::exists, unknown_keys::wallet_file};
 use crate::cli::{input::keys, output};
 use std::{env, sync::atomic::Ordering};
 use taonet_api::{ApiError, ErrorName, secrets::OF_SDK};
@@ -110,12 +110,14 @@ impl Names {
             Some(name) if is_sdk_neuron && !is_used(&of_sdk) => format!("{name}.cold"),
             _ => of_sdk,
         };
+        let wallet = wallet_file(uri.strip_prefix("//").filter(|name| keys::is_name(name)).unwrap_or("NAME"));
         Err(ApiError::named(
             Code::InvalidArgument,
             ErrorName::AmbiguousAccount,
             format!("{uri} has two accounts, and this network does not know taonet's; nothing was sent"),
             &format!(
-                "Write `{sdk_spelling}` for the account that the SDK and btcli have, or `{account}` for taonet's."
+                "Write `{sdk_spelling}` for the test key that the SDK derives from a URI, or `{account}` for taonet's. \
+                 A btcli wallet's key does not follow from its name: pass its file, such as {wallet}."
             ),
         ))
     }
