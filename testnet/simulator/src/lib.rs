@@ -57,6 +57,9 @@ pub enum HarnessError {
     /// The questions of a subnet cannot be read.
     #[error("invalid questions: {0}")]
     Questions(#[source] taonet_subnets::Error),
+    /// A miner has no command, and its subnet's task has no built-in method.
+    #[error("built-in miners cannot answer custom questions; set a `command` for `{0}`")]
+    CannotAnswer(String),
     /// A neuron has a shell command, which a simulated network cannot run.
     #[error("{0} runs a command, which a simulated network cannot do; give it a policy instead")]
     Program(String),

@@ -202,6 +202,12 @@ impl Participants {
         }
 
         let neurons = |(netuid, subnet): (u16, &SubnetSpec)| {
+            if let Some((_, miner)) = subnet.miner_without_method()
+                && !tasks.contains_key(&subnet.name)
+            {
+                return Err(HarnessError::CannotAnswer(miner.name.clone()));
+            }
+
             let task = tasks.get(&subnet.name).cloned().map_or_else(|| subnet.task(), Ok)?;
             let limits = tasks.get(&subnet.name).map(|task| TaskLimits::new(task, subnet.timeout_ms));
             Neurons::new(&directory.roster, netuid, subnet, &task)

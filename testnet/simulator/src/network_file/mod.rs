@@ -448,6 +448,12 @@ impl SubnetSpec {
         AnyTask::of_subnet(&self.name, self.questions.as_deref()).map_err(HarnessError::Questions)
     }
 
+    /// The first built-in miner, with its index, if the subnet has questions that no built-in method can answer.
+    pub(crate) fn miner_without_method(&self) -> Option<(usize, &MinerSpec)> {
+        let is_custom = self.questions.is_some() && BuiltIn::named(&self.name).is_none();
+        self.miners.iter().enumerate().find(|(_, miner)| is_custom && miner.command.is_none())
+    }
+
     /// The subnet's validators, followed by its miners.
     pub(crate) fn members(&self) -> impl Iterator<Item = Member<'_>> {
         let validators = self.validators.iter().map(ValidatorSpec::member);

@@ -655,7 +655,19 @@ pub fn check_backend(checked: &Checked) -> Result<(), HarnessError> {
     };
 
     let hint = if scenario.on == BackendKind::Processes { OR_COMMAND } else { "" };
+    let valid = valid.and_then(|()| check_miners_can_answer(&setup));
     located(&checked.file, valid.and_then(|()| check_methods(&setup, hint)))
+}
+
+/// Checks that no built-in miner gets custom questions.
+fn check_miners_can_answer(setup: &NetworkSpec) -> Valid {
+    for (subnet_index, subnet) in setup.subnets.iter().enumerate() {
+        if let Some((index, miner)) = subnet.miner_without_method() {
+            let path = format!("subnet.{subnet_index}.miners.{index}.name");
+            return invalid(path, HarnessError::CannotAnswer(miner.name.clone()).to_string());
+        }
+    }
+    Ok(())
 }
 
 fn check_no_faults(scenario: &Scenario) -> Valid {

@@ -272,6 +272,17 @@ fn error(on: BackendKind, text: &str) -> Option<(usize, String)> {
 }
 
 #[test]
+fn a_miner_that_cannot_answer_custom_questions_is_named() {
+    let quiz = FILE.replace("name = \"tour\"", "name = \"quiz\"\nquestions = \"yes\\tis it so?\\n\"");
+    let (line, sentence) = error(BackendKind::Processes, &quiz).expect("`a` has no command");
+    assert_eq!(line, 16);
+    assert!(sentence.contains("cannot answer custom questions; set a `command` for `a`"), "{sentence}");
+
+    let with_commands = quiz.replace("policy =", "command =");
+    assert_eq!(error(BackendKind::Processes, &with_commands), None);
+}
+
+#[test]
 fn parts_that_a_backend_cannot_run_are_refused_with_their_line() {
     let without =
         |line: &str| FILE.lines().filter(|one| !one.contains(line)).collect::<Vec<_>>().join("\n") + "\n";

@@ -218,10 +218,7 @@ fn on_subnet(subnet: &Value) -> Vec<Finding> {
     let is_custom = subnet.get("questions").is_some() && BuiltIn::named(name).is_none();
     let built_in = items(subnet.get("miners")).find(|(_, miner)| miner.get("command").is_none());
     if is_custom && let Some((index, miner)) = built_in {
-        let sentence = format!(
-            "built-in miners cannot answer custom questions; set a `command` for `{}`",
-            name_of(miner)
-        );
+        let sentence = HarnessError::CannotAnswer(name_of(miner).to_owned()).to_string();
         found.push((format!("miners.{index}.name"), sentence));
     }
 
