@@ -31,6 +31,8 @@ class Miner(Protocol):
     hotkey: str
     coldkey: str
     registered_at: int
+    # The UID of the subnet's owner, if it has one. Weight for this UID is burned.
+    owner_uid: int | None
 
     def ask(self, question: Any) -> object:
         """Any JSON value that the miner likes, or `None` if it fails."""
@@ -85,4 +87,8 @@ class Scoring:
 
     def weights(self, miners: Sequence[Miner]) -> dict[int, float]:
         """By UID. With the square, one good miner earns more than two that are half as good."""
-        return {miner.uid: round(self.averages.get(miner.hotkey, 0) ** 2, 6) for miner in miners}
+        weights = {miner.uid: round(self.averages.get(miner.hotkey, 0) ** 2, 6) for miner in miners}
+        # The SDK does not send weights that are all zero, so older ones would go on paying. Burn the emission instead.
+        if miners and not any(weights.values()) and (owner := miners[0].owner_uid) is not None:
+            return {owner: 1}
+        return weights

@@ -83,4 +83,8 @@ class Scoring:
 
     def weights(self, miners: Sequence[Miner]) -> dict[int, float]:
         """The weights by UID. Squaring makes one good miner earn more than two that are half as good."""
-        return {miner.uid: round(self.averages.get(miner.hotkey, 0) ** 2, 6) for miner in miners}
+        weights = {miner.uid: round(self.averages.get(miner.hotkey, 0) ** 2, 6) for miner in miners}
+        # The SDK does not send weights that are all zero, so older ones would go on paying. Burn the emission instead.
+        if miners and not any(weights.values()) and (owner := miners[0].owner_uid) is not None:
+            return {owner: 1}
+        return weights

@@ -133,8 +133,8 @@ class Validator:
             return allowed
         weights = self.scoring.weights(self.miners(metagraph))
         if not any(weights.values()):
-            # Older weights would go on paying. The owner's incentive is burned, and a weight on oneself is ignored.
-            weights = {(metagraph.by_hotkey(metagraph.owner_hotkey) or me).uid: 1}
+            log.warning("block %d: no UID has a weight above 0, so any older weights stay in effect", metagraph.block)
+            return None
         # The SDK commits the weights if the subnet has commit-reveal, and the chain reveals them.
         uids, values = list(weights), list(weights.values())
         self.chain.send(bt.SetWeights(netuid=metagraph.netuid, uids=uids, weights=values, version_key=VERSION))

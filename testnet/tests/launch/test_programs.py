@@ -284,6 +284,21 @@ def test_the_validator_keeps_its_scores_and_sees_the_miners_as_on_a_sim(taonet, 
     chain.client.close()
 
 
+def test_a_sim_and_the_validator_burn_the_emission_when_all_miners_fall_silent(taonet):
+    scoring, miner = import_module("scoring"), import_module("miner")
+    functions = {"judge": scoring.Scoring(), "smart": miner.forward, "lazy": miner.lazy}
+
+    for net in taonet.sim("subnet.toml", functions=functions), taonet.up("subnet.toml"):
+        net.epochs(3)
+        assert net["smart"].incentive > net["lazy"].incentive > 0
+
+        # The squared averages are rounded to 0 after 21 rounds, and the reveal takes two more epochs.
+        net.kill("smart", "lazy")
+        net.epochs(24)
+        assert [net[name].incentive for name in ("owner", "smart", "lazy")] == [1, 0, 0], net.explain()
+        assert net["owner"].withheld == pytest.approx(net["owner"].emission) and net["owner"].emission > 0
+
+
 def test_the_programs_outlast_their_node(taonet):
     net = taonet.up("subnet.toml", overrides={"subnet.0.miners.lazy": None})
     # The node is killed while the validator waits for the block of its weights.

@@ -11,10 +11,7 @@ from taonet import Late
 EDITS = {
     "return score(miner.ask(question), truths)": """reply = miner.ask_within(60, question)
         return score(reply.answer, truths) * (1 if reply.seconds < 2 else 0.5)""",
-    "return {miner.uid: round(self.averages.get(miner.hotkey, 0) ** 2, 6) for miner in miners}": """weights = {
-            miner.uid: self.averages.get(miner.hotkey, 0) ** 2 for miner in miners
-        }
-        if miners and (owner := miners[0].owner_uid) is not None:
+    "return weights": """if miners and (owner := miners[0].owner_uid) is not None:
             weights[owner] = sum(weights.values()) / 3
         return weights""",
 }
