@@ -34,6 +34,9 @@ __tracebackhide__ = True
 # A new validator buys this many times its `stake`, so that a rising price does not leave it below a threshold.
 STAKE_MARGIN = 1.001
 
+# The TAO that a new neuron's coldkey gets, as in `lifecycle/members.rs`.
+FIRST_BALANCE = 1_000
+
 T = TypeVar("T")
 
 # The timeout of `until` in seconds, if the test names none.
@@ -180,6 +183,8 @@ class AnyNetwork(ABC):
         A `Network` runs the `command`, or by default a built-in miner; `sdk` says that the program uses the official
         SDK. A `Sim` calls the `function`. `coldkey` names the owner. A removed miner can be added again. With
         `command=False` and no function, the miner is registered but nothing runs, as in a network file.
+
+        A coldkey that cannot pay gets enough to have 1,000 TAO left.
         """
 
     @abstractmethod
@@ -196,10 +201,10 @@ class AnyNetwork(ABC):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        """Registers a validator, which buys its stake with newly minted TAO. The next epoch gives it a permit.
+        """Registers a validator, which buys its stake. The next epoch gives it a permit.
 
-        Pass either `stake`, the alpha that it buys, or the `tao` that it spends. Because the price moves, it buys
-        0.1 % more than `stake`.
+        Pass either `stake`, the alpha that it buys with newly minted TAO, or the `tao` that it spends, which is funded
+        as in `add_miner`. Because the price moves, it buys 0.1 % more than `stake`.
 
         Without a `command`, a `function` or a `policy`, it runs the code of the subnet's first validator. With
         `command=False` and no function, nothing runs, and the test sets its weights.
@@ -237,7 +242,7 @@ class AnyNetwork(ABC):
     def may_lose_weights(self, *names: str) -> None:
         """Allows these validators' [weights not to count](python-recipes.md#weights-that-do-not-count).
 
-        By default, the test fails if the chain drops their weights, or if their last scores are empty.
+        By default, the test fails if their weights are dropped or never revealed, or if their last scores are empty.
         """
         for name in names:
             neuron = self._record(name)
@@ -427,7 +432,8 @@ class AnyNetwork(ABC):
     def set_weights(self, validator: str, scores: Mapping[Any, float], netuid: int = 1, mechanism: int = 0) -> None:
         """Sets a validator's weights from scores by name or UID. With commit-reveal, commits them.
 
-        The weights get the version key that the subnet requires.
+        The weights get the version key that the subnet requires. Unlike those of a scoring function, they keep their
+        zeros. Weights that the chain would drop at their reveal are refused at once.
         """
         netuid = self._netuid(netuid)
         uids = uids_of(self.metagraph(netuid))
@@ -439,12 +445,7 @@ class AnyNetwork(ABC):
         if lost := ", ".join(str(key) for key, (_, score) in zip(scores, pairs) if 0 < score < half_step):
             warnings.warn(f"the score of {lost} is rounded to 0, because weights are 16-bit integers", stacklevel=2)
 
-        hotkey = self._signing_hotkey(validator)
-        self._set_weights(hotkey, pairs, netuid, mechanism)
-
-        sent = {"netuid": netuid, "mechanism": mechanism, "hotkey": hotkey, "scores": pairs}
-        if finding := self._pipe.ask("get.state.uncounted", **sent):
-            self._weight_check.report([finding], "blocks")
+        self._set_weights(self._signing_hotkey(validator), pairs, netuid, mechanism)
 
     def commit(self, neuron: str, data: str | bytes, netuid: int = 1, *, reveal_at: int | None = None) -> None:
         """Publishes a neuron's commitment of up to 512 bytes, or 778 if it is timelocked until block `reveal_at`."""
@@ -453,6 +454,15 @@ class AnyNetwork(ABC):
     def register(self, name: str, coldkey: str | None = None, netuid: int = 1) -> Neuron:
         """Registers a hotkey at the current cost, without starting a neuron. An empty coldkey first gets 1,000 TAO."""
         netuid = self._netuid(netuid)
+        owner, record = self._newcomer(name, coldkey)
+        if self.balance(owner) == 0:
+            self.fund(owner, FIRST_BALANCE)
+
+        self._register(owner, record["hotkey"], netuid)
+        return self._note_registration(record, owner, netuid)
+
+    def _newcomer(self, name: str, coldkey: str | None) -> tuple[str, Any]:
+        """The coldkey that registers a neuron, and the neuron's record, which may be new."""
         record = self._record(name)
         # A new neuron takes its name from a node, but not the node's key.
         is_renamed = not coldkey and not record and self._pipe.participant(name).is_node
@@ -469,14 +479,10 @@ class AnyNetwork(ABC):
                 self._pipe.name(f"{owner[2:]}.cold", owner)
             elif coldkey and not self._record(coldkey.removesuffix(".cold")):
                 self._pipe.name(owner[2:], owner)
+        return owner, record
 
-        if self.balance(owner) == 0:
-            self.fund(owner, 1_000)
-
-        self._register(owner, record["hotkey"], netuid)
-        if self._record(name) is None:
-            self._neurons[name] = record
-
+    def _note_registration(self, record: Any, owner: str, netuid: int) -> Neuron:
+        self._neurons.setdefault(record["name"], record)
         neuron = self.metagraph(netuid)[record["hotkey"]]
         self._owners[neuron.coldkey] = owner
         self._checked_netuids.add(netuid)
@@ -487,7 +493,7 @@ class AnyNetwork(ABC):
         check, netuids = self._weight_check, sorted(self._checked_netuids)
         try:
             found = self._pipe.ask(
-                "uncounted", after=self._checked_height, occasion=occasion, netuids=netuids, excuses=check.excuses
+                "uncounted", after=self._checked_height, occasion=occasion, netuids=netuids, memory=check.memory
             )
         except TaonetError as error:
             # A test may have stopped the nodes on purpose. The next check covers these blocks too.
@@ -499,7 +505,7 @@ class AnyNetwork(ABC):
             advise(sentence)
             return
 
-        self._checked_height, check.excuses = found["height"], found["excuses"]
+        self._checked_height, check.memory = found["height"], found["memory"]
         check.report(found["findings"], occasion)
 
     def _wait_for(self, what: str, condition: Callable[[], object], timeout: float) -> Wait:

@@ -31,6 +31,7 @@ from ._program import TaonetError, Wait
 from ._program_files import ProgramFiles
 from ._rows import Score
 from ._sdk_blocks import SdkBlocks
+from ._sdk_weights import PAY_NOBODY
 from ._shim import NETWORKS, check_shim
 from ._uncounted import EMPTY_SCORES, lost
 from ._units import Amount, Duration, amount, seconds
@@ -131,6 +132,9 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         if words == ("down",):
             # A network that is stopped and kept is deleted only by its name.
             words = ("down", self.id)
+        if {"down", "remove"}.intersection(map(str, words)):
+            # These delete the folders of validators.
+            self._read_empty_scores()
         result = self._wait(words, None, f"`taonet {' '.join(map(str, words))}`")
         if "down" in map(str, words):
             self._is_down = record(self._env) is None
@@ -245,7 +249,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        netuid = self._netuid(netuid)
+        netuid = self.subnet(netuid).netuid
         options = ["--miner", *self._program(name, command, function, sdk)]
         options += self._owner_options(name, coldkey)
         hotkey = self._add(name, netuid, options, timeout)
@@ -266,7 +270,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        netuid = self._netuid(netuid)
+        netuid = self.subnet(netuid).netuid
         cost = self._tao_to_stake(stake, tao, netuid)
         if command is None and function is None and policy == "honest":
             validators = (one for one in self._neurons.values() if one.get("role") == "validator")
@@ -366,7 +370,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         return self._call(["logs", *names, "--lines", lines])
 
     def check(self) -> None:
-        """Fails after a crash or lost weights that the test has not allowed. The plugin calls this after each test."""
+        """Fails after a crash or lost weights that the test has not allowed. Every test ends with this check."""
         check_shim()
         crashed = self.crashed()
         troubles = {"dead": [], "warnings": []} if self._is_down else self._ask("troubles")
@@ -380,17 +384,18 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
             warnings.warn(warning, stacklevel=2)
         if not self._is_down:
             self._check_weights("end")
-            self._check_empty_scores()
+        self._read_empty_scores()
+        self._weight_check.report(self._weight_check.empty.values(), "end")
 
-    def _check_empty_scores(self) -> None:
-        names = [name for name in self._neurons if (self._dir / name / EMPTY_SCORES).exists()]
-        states = self._states() if names else {}
-        findings = []
-        for name in names:
-            if states.get(name) == "running":
-                text = f"the last scores of {name} are empty, so it set no new weights."
-                findings.append(lost(f"{name} empty", text, name, self._hotkey(name)))
-        self._weight_check.report(findings, "end")
+    def _read_empty_scores(self) -> None:
+        """Notes which programs' last scores are empty. The note about a program outlasts its folder."""
+        for name, neuron in self._neurons.items():
+            key = f"{name} empty"
+            if (self._dir / name / EMPTY_SCORES).exists():
+                text = f"the last scores of {name} are empty, so it set no new weights. {PAY_NOBODY}"
+                self._weight_check.empty[key] = lost(key, text, name, neuron["hotkey"])
+            elif (self._dir / name).exists():
+                self._weight_check.empty.pop(key, None)
 
     def _continue_saved(self) -> None:
         """Learns the neurons that a test had registered before it saved this network."""
@@ -494,8 +499,8 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
 
     def _reset(self) -> None:
         """The first call saves the network. Later calls restore the chain, and the processes that ran then."""
-        self._weight_check.reset()
         if self._saved is None:
+            self._weight_check.reset()
             self.checkpoint(SHARED)
             may_crash, files = self._may_crash | self._killed, ProgramFiles(**self._ask("files"))
             self._saved = Saved(self._states(), dict(self._neurons), may_crash, self.timeout, files)
@@ -521,10 +526,13 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
             self.run("net", "heal")
         self._neurons, self._may_crash, self._killed = dict(saved.neurons), set(saved.may_crash), set()
 
+        # No program runs now, so the last test's scores cannot come back.
+        for name in states:
+            (self._dir / name / EMPTY_SCORES).unlink(missing_ok=True)
+        self._weight_check.reset()
+
         # As at the start, a validator's first round finds the miners.
         stale = [name for name, state in states.items() if state in ALIVE]
-        for name in stale:
-            (self._dir / name / EMPTY_SCORES).unlink(missing_ok=True)
         for role in ("miner", "validator"):
             if names := [name for name in stale if saved.neurons[name]["role"] == role]:
                 self._restart_shared(names)

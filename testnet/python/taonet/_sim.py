@@ -13,6 +13,7 @@ from __future__ import annotations
 import inspect
 import math
 import os
+import sys
 import time
 import traceback
 from collections.abc import Iterable, Mapping, Sequence
@@ -22,7 +23,7 @@ from pathlib import Path
 from types import CoroutineType
 from typing import Any, Literal, NamedTuple
 
-from ._api import AnyNetwork, by_uid, command_text, positive, uids_of
+from ._api import FIRST_BALANCE, AnyNetwork, by_uid, command_text, positive, uids_of
 from ._chain import Metagraph, Neuron, commit_command, from_rows
 from ._committers import Committer, SentCommitment, SupportsCommit, call_with, committer_of, committing
 from ._coroutines import Loop, is_async
@@ -32,14 +33,18 @@ from ._late import Reply, patient, patient_async, within
 from ._pipe import Pipe
 from ._program import TaonetError
 from ._rows import Commitment, Score, Subnet
+from ._sdk_weights import as_sent, why_unsent
 from ._sim_overrides import check_overrides
-from ._uncounted import Occasion, lost
-from ._units import Amount, Duration, Value, seconds
+from ._uncounted import lost
+from ._units import Amount, Duration, Value, amount, decimal, seconds, tao_of
 
 __tracebackhide__ = True
 
 # The last block of a `Sim`, as in `pipe/sim.rs`.
 MAX_HEIGHT = 1_000_000
+
+# The TAO that a newcomer needs for fees, as in `lifecycle/members.rs`.
+FEES = 1
 
 
 @dataclass(frozen=True)
@@ -93,6 +98,7 @@ class DueValidator(NamedTuple):
     name: str
     netuid: int
     round: Round
+    min_allowed_weights: int
 
 
 # By mechanism: each UID with its score.
@@ -183,6 +189,9 @@ class Sim(AnyNetwork):
     become its weights; `None` sets no weights. For several mechanisms, it returns a list with a dict or `None` for
     each. A miner's function gets whatever the validator passes to `ask`.
 
+    The weights are sent as SDK 11 sends them: without zeros, and not at all if none remain, or fewer than
+    `min_allowed_weights`. Such a round counts as [empty](python-recipes.md#weights-that-do-not-count).
+
     A miner may also be an object with a method `commit()`, which returns text, bytes or `None`. It is called at the
     start of each epoch, and a new result becomes the miner's commitment. An object that is not callable has no axon.
     If `commit` has one parameter, as in `commit(self, me)`, it gets the miner's own `Miner`, and with it `me.hotkey`.
@@ -253,6 +262,7 @@ class Sim(AnyNetwork):
                     self._enlist(neuron["name"], neuron["netuid"], *how)
 
             self._advance({"height": 1}, False, None)
+            self._warn_at_start()
         except BaseException:
             pipe.close()
             raise
@@ -266,7 +276,7 @@ class Sim(AnyNetwork):
     def __exit__(self, failure: object = None, *_: object) -> None:
         try:
             if failure is None:
-                self._check_weights("end")
+                self._check()
         finally:
             self._close()
 
@@ -354,11 +364,13 @@ class Sim(AnyNetwork):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        netuid = self._netuid(netuid)
+        netuid = self.subnet(netuid).netuid
         if command_text(name, command) == "" and function is None:
-            self._add_idle(name, coldkey, netuid)
+            self._give_uid(name, coldkey, netuid)
+            self._dismiss(name, netuid)
         elif committer_of(function) or callable(function):
-            self._join(name, coldkey, netuid)
+            self._check_has_functions(name, netuid)
+            self._give_uid(name, coldkey, netuid)
             self._enlist(name, netuid, function, None)
         else:
             raise invalid(f"{name} needs a function, because a Sim cannot run programs", "Pass function=....")
@@ -378,22 +390,25 @@ class Sim(AnyNetwork):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        netuid = self._netuid(netuid)
+        netuid = self.subnet(netuid).netuid
         command = command_text(name, command)
         if command and not function:
             raise invalid(f"{name} needs a function, because a Sim cannot run programs", "Pass function=....")
 
-        # Bad arguments must fail before the registration, and the price is that after it.
-        self._tao_to_stake(stake, tao, netuid)
+        cost = self._tao_to_stake(stake, tao, netuid)
+        at_once = cost if stake is None else 0
         if command == "" and function is None:
-            self._add_idle(name, None, netuid)
+            self._give_uid(name, None, netuid, at_once)
+            self._dismiss(name, netuid)
         else:
             self._check_has_functions(name, netuid)
             self._scoring_function(name, netuid, function, policy)
-            self._join(name, None, netuid)
+            self._give_uid(name, None, netuid, at_once)
             self._enlist(name, netuid, function, policy)
 
-        self._buy_own_stake(name, self._tao_to_stake(stake, tao, netuid), netuid)
+        if stake is not None:
+            # The registration has moved the price.
+            self._buy_own_stake(name, self._tao_to_stake(stake, None, netuid), netuid)
         return self.metagraph(netuid)[self._hotkey(name)]
 
     def may_crash(self, *names: str) -> None:
@@ -403,22 +418,14 @@ class Sim(AnyNetwork):
     def crashed(self) -> list[str]:
         return list(self._now.crashed)
 
-    def _check_weights(self, occasion: Occasion) -> None:
-        """At the end, also fails if a function's last scores are empty, which leaves no trace on the chain."""
-        super()._check_weights(occasion)
-        if occasion != "end":
-            return
+    def _warn_at_start(self) -> None:
+        for warning in self._pipe.ask("sim.warnings"):
+            print(f"warning: {warning}", file=sys.stderr)
 
-        findings = []
-        for (netuid, name, mechanism), (_, scores) in self._now.scores.items():
-            if not scores and name not in self._now.stopped and (netuid, name) in self._now.validators:
-                which = f" for mechanism {mechanism}" if mechanism else ""
-                text = (
-                    f"on subnet {netuid}, the last scores of {name}{which} are empty, so it set no new weights."
-                    " To skip a round on purpose, return None."
-                )
-                findings.append(lost(f"{netuid} {name} empty{which}", text, name, self._hotkey(name)))
-        self._weight_check.report(findings, occasion)
+    def _check(self) -> None:
+        """Fails at the end of a test if weights were lost."""
+        self._check_weights("end")
+        self._weight_check.report(self._weight_check.empty.values(), "end")
 
     def _coldkey(self, name: str) -> str:
         """As on a network of processes, a key such as `//zoe` has a name once it is used."""
@@ -427,38 +434,49 @@ class Sim(AnyNetwork):
             self._pipe.name(f"{key[2:]}.cold", key)
         return key
 
-    def _join(self, name: str, coldkey: str | None, netuid: int) -> None:
-        """Makes sure that a neuron with a function has a UID."""
-        self._check_has_functions(name, netuid)
-        self._give_uid(name, coldkey, netuid)
-
     def _check_has_functions(self, name: str, netuid: int) -> None:
         if netuid not in self._judges:
             raise invalid(
                 f"cannot add {name}: no neuron on subnet {netuid} has a function", "Pass `functions` at startup."
             )
 
-    def _add_idle(self, name: str, coldkey: str | None, netuid: int) -> None:
-        """Adds a neuron that runs nothing. If it was removed, a restart must not bring back its old function."""
-        self._give_uid(name, coldkey, netuid)
-        self._dismiss(name, netuid)
-
     def _dismiss(self, name: str, netuid: int) -> None:
+        """Takes a neuron's function away, so that a restart does not bring it back."""
         self._pipe.ask("sim.dismiss", name=name, netuid=netuid)
         for functions in self._now.miners, self._now.validators, self._now.committers:
             functions.pop((netuid, name), None)
         self._views.clear()
 
-    def _give_uid(self, name: str, coldkey: str | None, netuid: int) -> None:
-        """Registers a neuron, unless it has a UID and does not run."""
+    def _give_uid(self, name: str, coldkey: str | None, netuid: int, tao: Amount = 0) -> None:
+        """Registers a neuron, unless it has a UID and does not run, and stakes `tao` in the same block.
+
+        These are the transactions of `taonet net add`, in the same blocks.
+        """
         now = self._now
         has_function = any((netuid, name) in known for known in (now.miners, now.validators, now.committers))
-        if has_function and name not in now.stopped or name not in self.metagraph(netuid):
-            self.register(name, coldkey, netuid)
-        elif self._record(name) is None:
-            # The preset `mainnet` has registered the owner, which the description does not list.
-            uri = f"{self._uri(name)}//hot"
-            self._neurons[name] = {"name": name, "uri": uri, "hotkey": self._pipe.name(f"{name}.hot", uri)}
+        registers = has_function and name not in now.stopped or name not in self.metagraph(netuid)
+        owner, record = self._newcomer(name, coldkey if registers else None)
+
+        stake = tao_of(self._pipe, tao)
+        needed = stake + decimal(self.subnet(netuid).registration_cost if registers else 0)
+        balance = decimal(self.balance(owner))
+        if balance < needed + FEES:
+            self.fund(owner, needed + FIRST_BALANCE - balance)
+
+        self._check_not_asking()
+        hotkey = record["hotkey"]
+        registration = registers and self._pipe.ask("sim.register", netuid=netuid, coldkey=owner, hotkey=hotkey)
+        words = ["stake", "add", "-k", owner, "-u", str(netuid), "--amount", amount(tao), "-H", hotkey]
+        purchase = stake and self._pipe.ask("send", words=words)
+        if registration or purchase:
+            self._follow()
+
+        # Asking for a receipt raises the transaction's error.
+        if registration:
+            self._pipe.ask("sim.receipt", id=registration)
+        self._note_registration(record, owner, netuid)
+        if purchase:
+            self._pipe.ask("sim.receipt", id=purchase)
 
     def _stop(self, names: Any, is_stopped: bool) -> None:
         for name in list(map(self._known, names)):
@@ -680,7 +698,11 @@ class Sim(AnyNetwork):
             int(netuid): Round(request["block"], self._seen[int(netuid)], Stakes(**stakes))
             for netuid, stakes in request["stakes"].items()
         }
-        return [DueValidator(**one, round=rounds[one["netuid"]]) for one in request["validators"]]
+        minimums = request["min_allowed_weights"]
+        return [
+            DueValidator(**one, round=rounds[one["netuid"]], min_allowed_weights=minimums[str(one["netuid"])])
+            for one in request["validators"]
+        ]
 
     def _make_blocks(self, until: object, ask: bool, started: float, limit: float | None) -> None:
         votes: Votes | None = None
@@ -690,12 +712,12 @@ class Sim(AnyNetwork):
             votes = {}
             self._miners = {}
             for validator in due:
-                name = validator.name
-                votes[validator.number] = self._validate(name, validator.netuid, validator.round)
-                self._check_time(started, limit, name)
+                votes[validator.number] = self._validate(validator)
+                self._check_time(started, limit, validator.name)
 
-    def _validate(self, name: str, netuid: int, round: Round) -> Vote:
-        """Calls a validator's function. Returns its scores for the mechanisms in which it sets weights."""
+    def _validate(self, validator: DueValidator) -> Vote:
+        """Calls a validator's function. Returns the scores that it sends, by mechanism."""
+        name, netuid, round = validator.name, validator.netuid, validator.round
         if name in self._now.stopped:
             return {}
 
@@ -715,11 +737,28 @@ class Sim(AnyNetwork):
             self._miners[key] = miners_of(listed, round)
 
         result = self._call_neuron(name, function, list(self._miners[key]))
-        vote = vote_of(result, uids, name)
-        for mechanism, scores in vote.items():
+        vote = {}
+        for mechanism, scores in vote_of(result, uids, name).items():
             self._now.scores[netuid, name, mechanism] = names, scores
             self._warn_of_own_weight(netuid, uids.get(name), scores)
+            vote[mechanism] = self._sent_scores(validator, mechanism, scores, uids.get(name))
         return vote
+
+    def _sent_scores(
+        self, validator: DueValidator, mechanism: int, scores: list[tuple[int, float]], own_uid: int | None
+    ) -> list[tuple[int, float]]:
+        """The scores that become weights. If there are none, notes the round as empty, for the end of the test."""
+        name, netuid, minimum = validator.name, validator.netuid, validator.min_allowed_weights
+        key = f"{netuid} {name} empty {mechanism}"
+
+        sent = as_sent(scores, own_uid, minimum)
+        if sent:
+            self._weight_check.empty.pop(key, None)
+        else:
+            which = f" for mechanism {mechanism}" if mechanism else ""
+            text = f"on subnet {netuid}, the last scores of {name}{which} {why_unsent(scores, minimum)}"
+            self._weight_check.empty[key] = lost(key, text, name, self._hotkey(name))
+        return sent
 
     def _is_validator(self, name: str) -> bool:
         has_function = any(own == name for _, own in self._now.validators)

@@ -59,7 +59,7 @@ class Taonet(Auditor, Driller):
     """
 
     def __init__(self, folder: str | os.PathLike[str] = ".") -> None:
-        """Outside pytest, write `with Taonet() as taonet:`."""
+        """Outside pytest, write `with Taonet() as taonet:`. The block ends with the same checks as a test."""
         #: Where files are looked up, and where programs run if the network is a dict. In pytest, the test's folder.
         self.folder = Path(folder).absolute()
         #: The networks that `up` has started.
@@ -68,6 +68,9 @@ class Taonet(Auditor, Driller):
         # `_reset` has made a checkpoint of the first `_saved_sims` of these.
         self._sims: list[Sim] = []
         self._saved_sims = 0
+
+        # The plugin checks the networks after each test, so that a finding fails the test and not its teardown.
+        self._checks_at_exit = True
 
         self._cleanup = ExitStack()
 
@@ -79,8 +82,8 @@ class Taonet(Auditor, Driller):
         try:
             if failure is None:
                 check_shim()
-                for sim in self._sims:
-                    sim._check_weights("end")
+                if self._checks_at_exit:
+                    self._check()
         finally:
             self._cleanup.close()
 
@@ -214,6 +217,13 @@ class Taonet(Auditor, Driller):
         self._sims.append(sim)
         sim.may_crash(*listed(may_crash))
         return sim
+
+    def _check(self) -> None:
+        """Fails after a crash or lost weights that the test has not allowed."""
+        for network in self.networks:
+            network.check()
+        for sim in self._sims:
+            sim._check()
 
     def _reset(self) -> None:
         """Saves the networks that are new, and restores the others. Runs before each test that uses `taonet_module`."""

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Literal
 
 from ._program import TaonetError
-from ._warnings import advise, warn_user
+from ._warnings import warn_user
 
 __tracebackhide__ = True
 
@@ -47,22 +47,25 @@ class WeightCheck:
     allowed: set[str] = field(default_factory=set)
     # The keys of the findings that the test has been told.
     told: set[str] = field(default_factory=set)
-    # The dropped commits that the last check has excused. The next one gets them back.
-    excuses: list[Any] = field(default_factory=list)
+    # What the last check has left for the next one.
+    memory: Any = None
+    # By key, the findings about validators whose last scores are empty. Only a later round takes one back.
+    empty: dict[str, Any] = field(default_factory=dict)
 
-    # `allowed` as the first test of a module has found it.
-    _shared: set[str] | None = None
+    # `allowed` and `empty` as the first test of a module has found them.
+    _shared: tuple[set[str], dict[str, Any]] | None = None
 
     def reset(self) -> None:
         """Runs before each test that shares this network."""
         if self._shared is None:
-            self._shared = set(self.allowed)
-        self.allowed, self.told, self.excuses = set(self._shared), set(), []
+            self._shared = set(self.allowed), dict(self.empty)
+        allowed, empty = self._shared
+        self.allowed, self.empty, self.told, self.memory = set(allowed), dict(empty), set(), None
 
-    def warn_once(self, key: str, text: str, *, is_advice: bool = False) -> None:
+    def warn_once(self, key: str, text: str) -> None:
         if key not in self.told:
             self.told.add(key)
-            (advise if is_advice else warn_user)(text)
+            warn_user(text)
 
     def report(self, findings: Iterable[Any], occasion: Occasion) -> None:
         """Shows the warnings, and raises the losses. The end of a test does not repeat a loss that it has caught."""
@@ -70,7 +73,7 @@ class WeightCheck:
         for finding in findings:
             key, severity = finding["key"], finding["severity"]
             if severity["kind"] != "lost":
-                self.warn_once(key, finding["text"], is_advice=severity["kind"] == "advice")
+                self.warn_once(key, finding["text"])
             elif severity["hotkey"] not in self.allowed and not (occasion == "end" and key in self.told):
                 losses[key] = finding
         if not losses:

@@ -38,6 +38,11 @@ def amount(value: Amount) -> str:
     return f"{decimal(value):.9f}" if is_number(value) else str(value)
 
 
+def tao_of(pipe: Pipe, value: Amount) -> Decimal:
+    """An amount in TAO. A text such as `500 RAO` is parsed by the program."""
+    return Decimal(pipe.ask("rao", text=amount(value))).scaleb(-9)
+
+
 def seconds(pipe: Pipe, value: Duration | None) -> float | None:
     """A duration in seconds. A text such as `2min` is parsed by the program."""
     if value is None:

@@ -44,9 +44,8 @@ def _starter(request: pytest.FixtureRequest) -> Iterator[Taonet]:
     SPEAKERS.append(speak)
     try:
         with Taonet(request.path.parent) as starter:
+            starter._checks_at_exit = False
             yield starter
-            # `pytest_runtest_call` has checked them, unless the test had already failed.
-            starter._sims.clear()
     finally:
         SPEAKERS.remove(speak)
 
@@ -98,11 +97,8 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, None]:
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call(item: pytest.Item) -> None:
     __tracebackhide__ = True
-    for network in networks(item):
-        network.check()
     for starter in starters(item):
-        for sim in starter._sims:
-            sim._check_weights("end")
+        starter._check()
 
 
 def _logs(network: Network) -> str:

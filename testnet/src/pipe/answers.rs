@@ -148,6 +148,7 @@ pub(super) struct ScoreRequest<'a> {
     /// Only the subnets whose neurons have changed since Python last saw them.
     pub(super) metagraphs: BTreeMap<u16, Metagraph>,
     pub(super) stakes: BTreeMap<u16, Stakes>,
+    pub(super) min_allowed_weights: BTreeMap<u16, u16>,
 }
 
 /// A validator whose scores are awaited. Python returns them under its `number`.

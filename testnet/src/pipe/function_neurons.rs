@@ -12,15 +12,18 @@
 //! 3. A validator with a policy runs the built-in state machine. If the policy needs scores, as `late:1` does, they
 //!    come from Python too.
 //! 4. Python may return scores for each mechanism. A policy changes only those of mechanism 0.
+//! 5. Python leaves out the scores that SDK 11 would not send (`_sdk_weights.py`). What a policy makes of the scores is
+//!    trimmed here in the same way.
 
-use super::answers::DueValidator;
+use super::{answers::DueValidator, uncounted::TEMPORARY_ERRORS};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::{Ipv4Addr, SocketAddr},
 };
 use taonet_chain::{
-    AccountId, Call, Domain, Hash, Keypair, beacon,
-    ledger::subnets::ROOT,
+    AccountId, Call, CallError, Domain, Hash, Keypair, Reveal, beacon,
+    calls::check_revealed,
+    ledger::{epochs::Mechanism, params, subnets::ROOT},
     query,
     roles::{self, Ballot, Rules, Subnet},
 };
@@ -178,11 +181,11 @@ impl Functions {
     }
 
     /// Ends the rounds of all validators. A validator that is not in `scores` sets no weights.
-    pub(super) fn answer(&mut self, mut scores: BTreeMap<usize, ByMechanism>) -> Vec<Vote> {
+    pub(super) fn answer(&mut self, sim: &Sim, mut scores: BTreeMap<usize, ByMechanism>) -> Vec<Vote> {
         let mut votes = Vec::new();
         for (number, validator) in self.validators.iter_mut().enumerate() {
             let mut own = scores.remove(&number).unwrap_or_default();
-            votes.extend(validator.answer(own.remove(&0)));
+            votes.extend(validator.answer(sim, own.remove(&0)));
             votes.extend(own.into_iter().filter_map(|(mechanism, scores)| validator.vote(mechanism, scores)));
         }
         votes
@@ -232,7 +235,7 @@ impl Validator {
     }
 
     /// Ends the open round with Python's scores for mechanism 0, if there are any, and returns the weights to set.
-    fn answer(&mut self, scores: Option<Weights>) -> Option<Vote> {
+    fn answer(&mut self, sim: &Sim, scores: Option<Weights>) -> Option<Vote> {
         let (round, uids) = self.round.take()?;
         if self.role.is_none() {
             return self.vote(0, scores?);
@@ -242,9 +245,9 @@ impl Validator {
         let answers = uids.iter().map(|uid| by_uid.get(uid).copied()).collect();
         let mut vote = self.step(ValidatorEvent::Answered { round, answers })?;
 
-        // Drop the zero weights of UIDs that Python did not score.
-        vote.weights.retain(|(uid, weight)| *weight > 0 || by_uid.contains_key(uid));
-        scores.map(|_| vote)
+        vote.weights.retain(|(_, weight)| *weight > 0);
+        let minimum = params::subnet(sim.state(), self.member.netuid).min_allowed_weights.max(1);
+        (scores.is_some() && vote.weights.len() >= usize::from(minimum)).then_some(vote)
     }
 
     /// Feeds an event to the validator's state machine, and returns the weights if it decides to set any.
@@ -274,6 +277,26 @@ pub(super) fn scaled(scores: &[(Uid, f64)]) -> Weights {
     let best = scores.iter().map(|(_, score)| *score).fold(f64::MIN_POSITIVE, f64::max);
     // Each value is from 0 to 65,535, so the cast loses nothing.
     scores.iter().map(|(uid, score)| (*uid, (score / best * f64::from(u16::MAX)).round() as u16)).collect()
+}
+
+/// Refuses to commit weights that the chain would drop at their reveal, as `taonet weights set` does on a node.
+pub(super) fn check_commit(
+    sim: &Sim,
+    mechanism: Mechanism,
+    hotkey: &AccountId,
+    weights: &[(Uid, u16)],
+) -> Result<(), CallError> {
+    let rules = Rules::read(sim.state(), mechanism.netuid);
+    if rules.reveal_period.is_none() {
+        return Ok(());
+    }
+
+    let (uids, values) = weights.iter().copied().unzip();
+    let reveal = Reveal { uids, values, salt: Vec::new(), version_key: rules.weights_version };
+    match check_revealed(sim.state(), sim.height() + 1, hotkey, mechanism, &reveal) {
+        Err(error) if TEMPORARY_ERRORS.contains(&error) => Ok(()),
+        checked => checked,
+    }
 }
 
 /// The call that sets weights, or commits them if the subnet uses commit-reveal.

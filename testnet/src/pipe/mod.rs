@@ -28,6 +28,8 @@ mod replay_starts;
 mod report;
 mod sim;
 mod uncounted;
+mod unrevealed;
+mod weight_facts;
 
 use crate::cli::{
     Taonet,
@@ -68,7 +70,7 @@ use taonet_simulator::{
     },
     scenario::Document,
 };
-use taonet_subnets::{neurons::Policy, values};
+use taonet_subnets::{amount::Tao, neurons::Policy, values};
 use toml::Table;
 
 /// The maximum length of a request. The scores of 256 validators for 4,096 miners take less than half of it.
@@ -97,6 +99,8 @@ enum Request {
     PolicyAsks { policy: String },
     /// Reads a duration.
     Millis { text: String },
+    /// Reads an amount of TAO.
+    Rao { text: String },
     /// The address of a key that can sign.
     Signer { key: String },
     /// Gives a key a name.
@@ -218,6 +222,12 @@ impl Pipe {
                     "You can also pass a number of seconds.",
                 )
             }),
+            (Request::Rao { text }, _) => match text.parse::<Tao>() {
+                Ok(tao) => Ok(encode(tao.units())),
+                Err(error) => {
+                    Err(ApiError::invalid(format!("invalid amount: {error}"), "Pass a number of TAO."))
+                }
+            },
             (Request::Signer { key }, _) => Ok(encode(self.names.signing_key(&key)?.account())),
             (Request::Name { name, uri }, sim) => {
                 let account = self.names.learn(&name, &uri)?;

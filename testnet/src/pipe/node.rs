@@ -18,6 +18,7 @@ use super::{
     mechanisms, neuron_details, past,
     reads::{Chain, Get, Metagraph, OfState, advice, participant},
     report, uncounted,
+    weight_facts::Facts,
 };
 use crate::cli::{
     chain::{
@@ -124,7 +125,7 @@ impl Node {
             for neuron in record.neurons.iter().filter(|neuron| neuron.is_validator()) {
                 let latest = block_on(async { Ok(refused_weights::when_sent(&record, neuron).await) });
                 if let Some(error) = latest.map_err(|error| error.error)? {
-                    refusals.push((uncounted::Voter::new(&neuron.account()?, neuron.netuid, names), error));
+                    refusals.push(((neuron.netuid, neuron.account()?), error));
                 }
             }
         }
@@ -150,7 +151,7 @@ impl Node {
                 automatic.filter_map(|neuron| Some((neuron.netuid, neuron.account().ok()?))).collect();
 
             let state = client.state_after(height);
-            let facts = uncounted::Facts { state: &state, height, events, working, automatic, refusals };
+            let facts = Facts { state: &state, height, events, working, automatic, refusals };
             let found = check.run(&facts, names);
             state.finish().map(|()| encode(found))
         })

@@ -8,7 +8,6 @@ use super::{
     answers::{self, Answer, EpochRow, MatrixRow, NeuronMetrics, encode, neuron_name},
     mechanisms::{self, Columns},
     neuron_details::DetailsByHotkey,
-    uncounted,
 };
 use crate::cli::{
     chain::{event_names, screens},
@@ -103,8 +102,6 @@ pub(super) enum OfState {
     WeightsVersion {
         netuid: u16,
     },
-    /// The warnings about scores that a test has just sent as weights.
-    Uncounted(uncounted::SentScores),
     Owner {
         hotkey: String,
     },
@@ -233,7 +230,6 @@ impl OfState {
                 encode(validator.map(|own| dropped_weight(&neuron_name(&names.show(&own.hotkey)), *uid)))
             }
             OfState::WeightsVersion { netuid } => encode(roles::Rules::read(state, *netuid).weights_version),
-            OfState::Uncounted(sent) => encode(sent.finding(state, height, names)?),
             OfState::Owner { hotkey } => {
                 let owner = stakes::owner(state, &names.account(hotkey)?);
                 encode(owner.map(|address| answers::Owner { address, uri: names.uri_of_account(&address) }))

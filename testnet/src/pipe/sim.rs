@@ -26,6 +26,7 @@ use super::{
     reads::{self, Chain, Metagraph, OfState, Snapshot},
     replay_starts::ReplayStarts,
     report, uncounted,
+    weight_facts::Facts,
 };
 use crate::cli::{
     chain::{
@@ -47,13 +48,15 @@ use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{
     AccountId, Body, Call, CallError, Code, Event, Hash, Keypair, check_execution,
     event::EventKind,
-    ledger::{accounts, neurons, subnets},
+    keys::DEV_ACCOUNTS,
+    ledger::{accounts, epochs::Mechanism, neurons, params, subnets},
     query, roles,
 };
 use taonet_explain::{
     payout::{Payout, is_received, is_withheld},
     whole,
 };
+use taonet_orchestrator::observe::rate_limit_warning;
 use taonet_simulator::{
     HarnessError,
     harness::Sim,
@@ -161,6 +164,8 @@ pub(super) enum Control {
     Pay {
         netuid: u16,
     },
+    /// What a network of processes would say about the validators at its start.
+    Warnings {},
 }
 
 #[derive(Clone, Copy, Deserialize)]
@@ -272,9 +277,16 @@ impl Simulation {
         names.read_owners(first.state(), &[]);
         names.learn_nodes(first.setup().network.authorities);
 
+        for DescribedNeuron { name, .. } in described_neurons(first.setup()) {
+            names.learn(name, &uri(name, KeyName::Hot)?)?;
+        }
+        // A development account is shown under its own name, however the description spells it.
+        for uri in DEV_ACCOUNTS {
+            names.learn(uri.trim_start_matches('/'), uri)?;
+        }
+
         let mut coldkeys = BTreeMap::new();
         for DescribedNeuron { name, owner, .. } in described_neurons(first.setup()) {
-            names.learn(name, &uri(name, KeyName::Hot)?)?;
             if sellers.is_some() {
                 let key = names.key(&uri(owner, KeyName::Cold)?)?;
                 coldkeys.insert(key.account(), key);
@@ -409,6 +421,8 @@ impl Simulation {
             Control::SetWeights { netuid, mechanism, hotkey, scores } => {
                 let key = self.names.key(&hotkey)?;
                 let weights = function_neurons::scaled(&scores);
+                let target = Mechanism { netuid, number: mechanism };
+                function_neurons::check_commit(&now.sim, target, &key.account(), &weights)?;
                 let call =
                     function_neurons::weights_call(&now.sim, &self.genesis, netuid, key.account(), weights);
                 encode(now.send(key, mechanisms::weights_for(mechanism, call))?)
@@ -440,6 +454,7 @@ impl Simulation {
                 let (name, alpha) = rows.unzip();
                 encode(Rewards { name, alpha })
             }
+            Control::Warnings {} => encode(now.warnings()),
         })
     }
 
@@ -482,7 +497,7 @@ impl Simulation {
         let first_height = now.sim.height();
         if let Some(scores) = scores {
             let scores = scores.iter().map(|own| (own.number, own.scaled()));
-            let votes = now.functions.answer(scores.collect());
+            let votes = now.functions.answer(&now.sim, scores.collect());
             now.vote(&self.genesis, votes)?;
         }
 
@@ -512,7 +527,7 @@ impl Simulation {
 
             if !ask {
                 // End any open rounds without scores.
-                now.functions.answer(BTreeMap::new());
+                now.functions.answer(&now.sim, BTreeMap::new());
                 for (key, call) in roles::renewals(now.sim.state(), height, &working) {
                     // As on a node, a refusal does not end the warp. The test is warned if the weights expire.
                     let _ = now.send(key, call);
@@ -546,7 +561,7 @@ impl Simulation {
             automatic.extend(hotkeys.map(|hotkey| (netuid, hotkey)));
         }
 
-        let facts = uncounted::Facts {
+        let facts = Facts {
             state: sim.state(),
             height,
             events: self.events(None, Some(check.after + 1))?,
@@ -564,6 +579,7 @@ impl Simulation {
 
         let mut changed = BTreeMap::new();
         let mut stakes = BTreeMap::new();
+        let mut min_allowed_weights = BTreeMap::new();
         for netuid in BTreeSet::from_iter(asked.iter().map(|validator| validator.netuid)) {
             let all = query::metagraph(now.sim.state(), netuid).unwrap_or_default();
 
@@ -571,6 +587,7 @@ impl Simulation {
             let own = all.iter().map(|neuron| (whole(neuron.stake_weight), neuron.validator_permit));
             let (stake, validator_permit) = own.unzip();
             stakes.insert(netuid, Stakes { stake, validator_permit });
+            min_allowed_weights.insert(netuid, params::subnet(now.sim.state(), netuid).min_allowed_weights);
 
             let serves = |neuron: &query::NeuronInfo| neuron.axon.as_ref().and_then(roles::address).is_some();
             let neurons =
@@ -585,7 +602,13 @@ impl Simulation {
             }
         }
 
-        Ok(encode(ScoreRequest { block: now.sim.height(), validators: asked, metagraphs: changed, stakes }))
+        Ok(encode(ScoreRequest {
+            block: now.sim.height(),
+            validators: asked,
+            metagraphs: changed,
+            stakes,
+            min_allowed_weights,
+        }))
     }
 
     /// The HTML report of the last epochs. Explaining each epoch would slow every run down, so the report replays the
@@ -678,6 +701,16 @@ impl World {
             call: call.clone(),
         };
         Ok(check_execution(self.sim.state(), height, &body)?)
+    }
+
+    /// Answers [`Control::Warnings`].
+    fn warnings(&self) -> Vec<String> {
+        let warning = |netuid: u16| {
+            let values = params::subnet(self.sim.state(), netuid);
+            rate_limit_warning(netuid, values.tempo.into(), values.weights_set_rate_limit)
+        };
+        let netuids = BTreeSet::from_iter(self.functions.validators().map(|member| member.netuid));
+        netuids.into_iter().filter_map(warning).collect()
     }
 
     fn has_reached(&self, until: Until) -> Result<bool, ApiError> {

@@ -5,32 +5,29 @@
 //! Rules:
 //! 1. Weights that the chain has dropped or refused are lost, which fails the test. Dropped commits are read from the
 //!    events. A warp never fails, because validators cannot act during it.
-//! 2. A validator that commits on its own is excused if a change has overtaken its commits. The excuse is renewed when
-//!    its weights count again.
-//! 3. Everything else is a warning, and is judged by the latest state. So a validator whose first scores are all 0 gets
-//!    none if it has done better since.
+//! 2. A validator that commits on its own is excused if a change has overtaken its commits ([`dropped_commits`]).
+//! 3. At the end of a test, a validator that lets its hash commits expire has lost its weights too (`unrevealed.rs`).
+//! 4. Everything else is a warning, and is judged by the latest state.
 
-use super::{answers::neuron_name, function_neurons::scaled};
+use super::{answers::neuron_name, unrevealed::Unrevealed, weight_facts::Facts};
 use crate::cli::input::names::Names;
 use serde::{Deserialize, Serialize};
 use taonet_api::ApiError;
 use taonet_chain::{
-    AccountId, CallError, Event, Reveal,
-    calls::check_revealed,
+    AccountId, CallError, Event,
     event::EventKind,
-    ledger::{
-        epochs::{self, Mechanism},
-        neurons, params,
-    },
+    ledger::{epochs, neurons},
     query,
     roles::Rules,
     state::StateRead,
 };
-use taonet_simulator::harness::{dropped_commits, unscored};
-use taonet_subnets::neurons::Uid;
+use taonet_simulator::harness::{
+    dropped_commits::{self, Cause},
+    unscored,
+};
 
 /// The next epoch may give a validator what it lacks with these errors, or reveal the commits that it has made.
-const TEMPORARY_ERRORS: [CallError; 3] = [
+pub(super) const TEMPORARY_ERRORS: [CallError; 3] = [
     CallError::NeuronNoValidatorPermit,
     CallError::NotEnoughStakeToSetWeights,
     CallError::TooManyUnrevealedCommits,
@@ -43,8 +40,15 @@ pub(super) struct Check {
     pub(super) occasion: Occasion,
     /// The subnets that the test uses.
     netuids: Vec<u16>,
-    /// Those of the last check.
+    /// What the last check has returned, if there was one.
+    memory: Option<Memory>,
+}
+
+/// What one check leaves to the next. Python keeps it, because this process may be replaced between them.
+#[derive(Clone, Default, Deserialize, Serialize)]
+struct Memory {
     excuses: Vec<Excuse>,
+    unrevealed: Unrevealed,
 }
 
 /// A validator that has lost a commit in `block` through no fault of its own, and has set no weights since.
@@ -53,6 +57,7 @@ struct Excuse {
     netuid: u16,
     mechanism: u8,
     hotkey: AccountId,
+    cause: Cause,
     block: u64,
 }
 
@@ -68,30 +73,16 @@ pub(super) enum Occasion {
     End,
 }
 
-/// What a check needs to know of a node or a simulated network.
-pub(super) struct Facts<'a> {
-    pub(super) state: &'a dyn StateRead,
-    pub(super) height: u64,
-    /// At least the events of the checked blocks that [`Check::event_kinds`] names.
-    pub(super) events: Vec<(u64, Event)>,
-    /// The netuid and the hotkey of each running validator.
-    pub(super) working: Vec<(u16, AccountId)>,
-    /// The same for each validator that has a program or a function, or is built in, even if it is stopped.
-    pub(super) automatic: Vec<(u16, AccountId)>,
-    /// The programs whose latest weights were refused when sent. The refusal of a function's weights is raised instead.
-    pub(super) refusals: Vec<(Voter, ApiError)>,
-}
-
 #[derive(Serialize)]
 pub(super) struct Findings {
     /// The last block that was checked.
     height: u64,
     findings: Vec<Finding>,
-    excuses: Vec<Excuse>,
+    memory: Memory,
 }
 
 #[derive(Serialize)]
-pub(super) struct Finding {
+struct Finding {
     /// Findings with the same key have the same cause.
     key: String,
     text: String,
@@ -101,8 +92,6 @@ pub(super) struct Finding {
 #[derive(Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 enum Severity {
-    /// The chain has accepted the weights, so this does not fail a test even under `-W error`.
-    Advice,
     Warning,
     /// The test fails, unless it has allowed this validator to lose weights.
     Lost {
@@ -112,14 +101,14 @@ enum Severity {
 }
 
 /// A validator on one subnet.
-pub(super) struct Voter {
+struct Voter {
     name: String,
     hotkey: AccountId,
     netuid: u16,
 }
 
 impl Voter {
-    pub(super) fn new(hotkey: &AccountId, netuid: u16, names: &Names) -> Voter {
+    fn new(hotkey: &AccountId, netuid: u16, names: &Names) -> Voter {
         Voter { name: neuron_name(&names.show(hotkey)), hotkey: *hotkey, netuid }
     }
 
@@ -137,95 +126,48 @@ impl Voter {
         let reason = error.sentence.trim_end_matches('.');
         let sentence =
             format!("the weights of {} {fate}: {}: {reason}. {}", self.name, error.name, error.remedy);
+        self.loss(&error.name, &sentence)
+    }
+
+    fn loss(&self, cause: &str, sentence: &str) -> Finding {
         let severity = Severity::Lost { name: self.name.clone(), hotkey: self.hotkey };
-        Finding { severity, ..self.warning(&error.name, &sentence) }
-    }
-
-    /// The chain accepts zeros, but the official SDK omits them, and refuses to send too few weights.
-    fn zeros(&self, state: &dyn StateRead, weights: &[(Uid, u16)]) -> Option<Finding> {
-        let name = &self.name;
-        let positive = weights.iter().filter(|(_, weight)| *weight > 0).count();
-        if positive == weights.len() {
-            return None;
-        }
-
-        if positive == 0 {
-            let sentence = format!(
-                "the weights of {name} are all zero and reward no miner. SDK 11 refuses to send such weights, \
-                 so any earlier ones would stay in effect. To pay nobody, put all weight on the subnet owner."
-            );
-            return Some(Finding { severity: Severity::Advice, ..self.warning("all zero", &sentence) });
-        }
-
-        let minimum = params::subnet(state, self.netuid).min_allowed_weights;
-        if positive >= neurons::count(state, self.netuid).min(minimum.into()) {
-            return None;
-        }
-        let sentence = format!(
-            "{name} has fewer non-zero weights than min_allowed_weights = {minimum}, so SDK 11 would refuse to \
-             send them. Give more miners a score above zero."
-        );
-        Some(Finding { severity: Severity::Advice, ..self.warning("too few", &sentence) })
-    }
-}
-
-/// Scores that a test has sent with `set_weights`.
-#[derive(Deserialize)]
-pub(super) struct SentScores {
-    netuid: u16,
-    mechanism: u8,
-    hotkey: String,
-    scores: Vec<(Uid, f64)>,
-}
-
-impl SentScores {
-    /// What can be said before the next epoch.
-    pub(super) fn finding(
-        &self,
-        state: &dyn StateRead,
-        height: u64,
-        names: &Names,
-    ) -> Result<Option<Finding>, ApiError> {
-        let hotkey = names.account(&self.hotkey)?;
-        let voter = Voter::new(&hotkey, self.netuid, names);
-        let weights = scaled(&self.scores);
-
-        let rules = Rules::read(state, self.netuid);
-        let (uids, values) = weights.iter().copied().unzip();
-        let reveal = Reveal { uids, values, salt: Vec::new(), version_key: rules.weights_version };
-        let mechanism = Mechanism { netuid: self.netuid, number: self.mechanism };
-
-        if rules.reveal_period.is_some()
-            && let Err(error) = check_revealed(state, height + 1, &hotkey, mechanism, &reveal)
-            && !TEMPORARY_ERRORS.contains(&error)
-        {
-            return Ok(Some(voter.lost("will be dropped when revealed", &error.into())));
-        }
-        Ok(voter.zeros(state, &weights))
+        Finding { severity, ..self.warning(cause, sentence) }
     }
 }
 
 impl Check {
     /// The events that a check reads. A long warp has too many weights to read them all.
-    pub(super) fn event_kinds(&self) -> &'static [EventKind] {
-        match self.occasion {
-            Occasion::Warp => &[EventKind::TimelockedWeightsDropped],
-            Occasion::Blocks | Occasion::End => &[EventKind::TimelockedWeightsDropped, EventKind::WeightsSet],
+    pub(super) fn event_kinds(&self) -> Vec<EventKind> {
+        let mut kinds = vec![
+            EventKind::TimelockedWeightsDropped,
+            EventKind::ParamSet,
+            EventKind::WeightsCommitted,
+            EventKind::WeightsRevealed,
+            EventKind::WeightsBatchRevealed,
+        ];
+        if self.occasion != Occasion::Warp {
+            kinds.push(EventKind::WeightsSet);
         }
+        kinds
     }
 
     pub(super) fn run(&self, facts: &Facts<'_>, names: &Names) -> Findings {
+        let Memory { mut excuses, mut unrevealed } = self.memory.clone().unwrap_or_default();
+
         // A revert may have undone the block of an excuse.
-        let mut excuses = self.excuses.clone();
         excuses.retain(|excuse| excuse.block <= self.after);
         let mut findings = self.dropped(facts, &mut excuses, names);
 
-        for (voter, error) in &facts.refusals {
-            let key = (voter.netuid, voter.hotkey);
+        unrevealed.update(facts, self.after, self.occasion == Occasion::Warp);
+        if self.occasion == Occasion::End {
+            findings.extend(never_revealed(&unrevealed, facts.state, names));
+        }
+
+        for (key @ (netuid, hotkey), error) in &facts.refusals {
             let is_temporary = TEMPORARY_ERRORS.iter().any(|temporary| temporary.name() == error.name);
-            let has_uid = neurons::uid(facts.state, voter.netuid, &voter.hotkey).is_some();
-            if facts.working.contains(&key) && has_uid && !is_temporary {
-                findings.push(voter.lost("were refused", error));
+            let has_uid = neurons::uid(facts.state, *netuid, hotkey).is_some();
+            if facts.working.contains(key) && has_uid && !is_temporary {
+                findings.push(Voter::new(hotkey, *netuid, names).lost("were refused", error));
             }
         }
 
@@ -233,7 +175,6 @@ impl Check {
         if self.occasion != Occasion::End {
             for &netuid in &self.netuids {
                 if query::epoch_info(facts.state, netuid).is_some_and(|clock| clock.last_block > self.after) {
-                    findings.extend(stored_zeros(facts.state, netuid, names));
                     findings.extend(
                         unscored::mechanisms(facts.state, netuid)
                             .iter()
@@ -254,7 +195,7 @@ impl Check {
         if self.occasion == Occasion::Warp {
             excuses.retain(|excuse| excuse.block > self.after);
         }
-        Findings { height: facts.height, findings, excuses }
+        Findings { height: facts.height, findings, memory: Memory { excuses, unrevealed } }
     }
 
     /// The commits that the chain has dropped without an excuse.
@@ -262,6 +203,10 @@ impl Check {
         let mut findings = Vec::new();
 
         for (block, event) in &facts.events {
+            if let Some(change) = Cause::in_event(event) {
+                excuses.retain(|excuse| (excuse.netuid, excuse.cause) != change);
+            }
+
             match *event {
                 Event::WeightsSet { netuid, mechanism, uid } => excuses.retain(|excuse| {
                     (excuse.netuid, excuse.mechanism) != (netuid, mechanism)
@@ -270,10 +215,11 @@ impl Check {
                 Event::TimelockedWeightsDropped { netuid, mechanism, hotkey, committed, error } => {
                     let Some(voter) = known_voter(&hotkey, netuid, names) else { continue };
 
-                    let may_recover = dropped_commits::is_excused_once(error)
-                        && facts.automatic.contains(&(netuid, hotkey));
-                    let loss = Excuse { netuid, mechanism, hotkey, block: *block };
-                    if may_recover && loss.grant(committed, excuses) {
+                    if let Some(cause) = Cause::of_error(error)
+                        && facts.automatic.contains(&(netuid, hotkey))
+                        && (Excuse { netuid, mechanism, hotkey, cause, block: *block })
+                            .grant(committed, excuses)
+                    {
                         continue;
                     }
 
@@ -342,9 +288,9 @@ impl Check {
 }
 
 impl Excuse {
-    /// Whether this is the validator's first loss, or has the same cause. A first loss is added to `excuses`.
+    /// Whether this is the first loss of its kind, or is due to the same change. A first loss is added to `excuses`.
     fn grant(self, committed: u64, excuses: &mut Vec<Excuse>) -> bool {
-        let key = |excuse: &Excuse| (excuse.netuid, excuse.mechanism, excuse.hotkey);
+        let key = |excuse: &Excuse| (excuse.netuid, excuse.mechanism, excuse.hotkey, excuse.cause);
         if let Some(first) = excuses.iter().find(|earlier| key(earlier) == key(&self)) {
             return dropped_commits::have_one_cause(first.block, committed);
         }
@@ -359,34 +305,27 @@ fn known_voter(hotkey: &AccountId, netuid: u16, names: &Names) -> Option<Voter> 
     names.of_account(hotkey).map(|name| Voter { name: neuron_name(&name), hotkey: *hotkey, netuid })
 }
 
-/// The warnings about zeros among the current weights.
-fn stored_zeros(state: &dyn StateRead, netuid: u16, names: &Names) -> Vec<Finding> {
-    let all = neurons::neurons(state, netuid);
-    let mut warnings = Vec::new();
-
-    // A commit updates `last_update` while older weights are still stored.
-    let tempo = u64::from(params::subnet(state, netuid).tempo);
-    let lag = Rules::read(state, netuid).reveal_period.map_or(0, |period| (period + 1) * tempo);
-    let is_full = all.len() >= usize::from(params::subnet(state, netuid).max_allowed_uids);
-
-    for index in epochs::indices(state, netuid) {
-        for ((uid, neuron), last_update) in (0..).zip(&all).zip(epochs::last_update(state, index)) {
-            if last_update <= neuron.registered_at {
-                continue;
-            }
-            let Some(voter) = known_voter(&neuron.hotkey, netuid, names) else { continue };
-
-            // On a full subnet, the chain itself sets a weight to 0 when a newcomer takes that UID.
-            let weights = epochs::weights(state, index, uid);
-            let mut scored = weights.iter().filter_map(|(miner, _)| all.get(usize::from(*miner)));
-            if !is_full
-                || scored.all(|miner| miner.registered_at == 0 || miner.registered_at + lag < last_update)
-            {
-                warnings.extend(voter.zeros(state, &weights));
-            }
+/// The registered validators whose last hash commits have expired.
+fn never_revealed(unrevealed: &Unrevealed, state: &dyn StateRead, names: &Names) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for committer in unrevealed.lost() {
+        let Some(voter) = known_voter(&committer.hotkey, committer.netuid, names) else { continue };
+        if neurons::uid(state, voter.netuid, &voter.hotkey).is_none() {
+            continue;
         }
+
+        let which = match committer.mechanism {
+            0 => String::new(),
+            number => format!(" for mechanism {number}"),
+        };
+        let sentence = format!(
+            "the last two commits of {}{which} have expired without a reveal, so its older weights stay in \
+             effect. Reveal each commit `reveal_period` epochs later, or use timelocked commits.",
+            voter.name
+        );
+        findings.push(voter.loss(&format!("unrevealed{which}"), &sentence));
     }
-    warnings
+    findings
 }
 
 fn unscored(netuid: u16, mechanism: u8) -> Finding {

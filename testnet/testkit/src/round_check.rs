@@ -3,6 +3,7 @@
 //! Rules:
 //! 1. A failed round, and weights that the chain drops or keeps refusing, are a *loss*. Each loss fails the test once.
 //! 2. Empty weights fail the test only at its end, because a validator may need some rounds for its first scores.
+//!    Killing the validator does not hide them.
 //! 3. [`RoundCheck::failure`] is stricter. It remembers only a failed round for good. Its other findings end when the
 //!    weights count again, and concern only running validators, so that a test can stage an outage.
 
@@ -13,7 +14,11 @@ use taonet_chain::{
     query::{self, EpochInfo},
     roles::Subnet,
 };
-use taonet_simulator::harness::{View, dropped_commits, unscored};
+use taonet_simulator::harness::{
+    View,
+    dropped_commits::{self, Cause},
+    unscored,
+};
 use taonet_subnets::neurons::validator::lead;
 
 /// A validator gets half a tempo for its first round, within these limits. Miners first need a few blocks to publish
@@ -36,6 +41,8 @@ struct ValidatorHistory {
     active_blocks: u64,
     /// Set while its newest revealed weights are ones that the chain has dropped.
     dropped: Option<Dropped>,
+    /// For each cause, the block of the first loss since its last change, and since the weights last counted.
+    first_losses: BTreeMap<Cause, u64>,
     has_failed_round: bool,
     is_refused: bool,
     /// The first loss that the test has not been told yet.
@@ -43,11 +50,10 @@ struct ValidatorHistory {
     may_lose_weights: bool,
 }
 
-/// Reveals that have failed in a row.
+/// A reveal that has failed.
 #[derive(Clone, Copy)]
 struct Dropped {
-    first_block: u64,
-    last_block: u64,
+    block: u64,
     error: CallError,
     /// Whether a change of the rules or of the permits may have overtaken sound weights.
     is_excused: bool,
@@ -55,9 +61,9 @@ struct Dropped {
 
 impl Dropped {
     fn sentence(&self) -> String {
-        let Dropped { last_block, error, .. } = self;
+        let Dropped { block, error, .. } = self;
         format!(
-            "the chain dropped its weights when they were revealed in block {last_block}: {}: {} {}",
+            "the chain dropped its weights when they were revealed in block {block}: {}: {} {}",
             error.name(),
             error.sentence(),
             error.remedy()
@@ -96,12 +102,12 @@ impl RoundCheck {
         checked.find_map(|(name, history)| Some(with_opt_out(name, &history.loss.take()?)))
     }
 
-    /// Names a running validator whose newest weights are empty.
+    /// Names a validator whose newest weights are empty.
     pub(crate) fn empty_weights(&self, neurons: &[Neuron]) -> Option<String> {
         let validator = neurons.iter().find(|neuron| {
             let is_checked =
                 self.validators.get(&neuron.name).is_some_and(|history| !history.may_lose_weights);
-            is_checked && neuron.is_running() && neuron.report().names_nobody
+            is_checked && neuron.report().names_nobody
         })?;
 
         let sentence = "its last weights name no registered hotkey, so they do not count. To keep the earlier \
@@ -209,17 +215,25 @@ impl ValidatorHistory {
         let Some(own) = subnet.neuron(&validator.hosted.key.account()) else { return };
 
         for event in events {
+            if let Some((netuid, cause)) = Cause::in_event(event)
+                && netuid == own_netuid
+            {
+                self.first_losses.remove(&cause);
+            }
+
             match *event {
                 Event::WeightsSet { netuid, mechanism: 0, uid } if netuid == own_netuid && uid == own.uid => {
                     self.dropped = None;
+                    self.first_losses.clear();
                 }
                 Event::TimelockedWeightsDropped { netuid, mechanism: 0, hotkey, committed, error }
                     if netuid == own_netuid && hotkey == own.hotkey =>
                 {
-                    let first_block = self.dropped.map_or(subnet.height, |dropped| dropped.first_block);
-                    let is_excused = dropped_commits::is_excused_once(error)
-                        && dropped_commits::have_one_cause(first_block, committed);
-                    let dropped = Dropped { first_block, last_block: subnet.height, error, is_excused };
+                    let is_excused = Cause::of_error(error).is_some_and(|cause| {
+                        let first_loss = *self.first_losses.entry(cause).or_insert(subnet.height);
+                        dropped_commits::have_one_cause(first_loss, committed)
+                    });
+                    let dropped = Dropped { block: subnet.height, error, is_excused };
 
                     validator.warn(&dropped.sentence());
                     if !is_excused {

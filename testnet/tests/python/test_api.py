@@ -119,7 +119,12 @@ def test_parameters_registration_and_weights_by_hand(net):
 def test_an_epoch_in_which_no_miner_scores_and_one_without_weights(net):
     net.kill("smart", "lazy")
     net.epochs(2)
-    assert net.weights().get("judge", {}) == {} and net["smart"].incentive == 0
+    if isinstance(net, Network):
+        assert net.weights().get("judge", {}) == {} and net["smart"].incentive == 0
+    else:
+        # `Chain.set_weights` sends zeros, but SDK 11 and a Sim do not.
+        net.may_lose_weights("judge")
+        assert net["smart"].incentive == pytest.approx(2 / 3, abs=0.001)
     net.kill("judge")
     net.blocks(1)
     start = net.height

@@ -10,6 +10,8 @@ import planted
 import pytest
 import sound
 from taonet import Attack, Late, Reply, TaonetError
+from taonet._audit.referee import Referee
+from taonet._audit.run import Run
 
 NETWORK = {"runtime": 495, "subnet": [{"name": "audited", "tempo": 10}]}
 
@@ -284,3 +286,38 @@ def test_a_freeze_names_the_field_that_has_caused_it(row):
     miners = [lambda job, off=off: {"note": "ok" * 60, "result": off + gamed.truth(job), "scale": 2} for off in (2, 1)]
     one = row(gamed.design(validate, miners), "one miner freezes the scores", neurons=12, epochs=8)
     assert one.found and "sends an answer with scale = 0 in place of 2, the scores" in one.detail
+
+
+@pytest.mark.parametrize("is_on_chain", [True, False])
+@pytest.mark.parametrize("above_zero", [0, 1])
+def test_old_weights_keep_paying_as_on_a_sim(taonet, monkeypatch, is_on_chain, above_zero):
+    def gives_up(miners, memory):
+        memory["rounds"] += 1
+        for one in miners:
+            gamed.accuracy(one)
+        return {one.uid: memory["rounds"] < 3 or at < above_zero for at, one in enumerate(miners)}
+
+    paid = []
+
+    def play(referee, entry, miner_row=Referee.miner_row):
+        run = Run(referee._worlds.on_chain() if is_on_chain else referee._worlds.off_chain(), 0)
+        run.epochs(5)
+        paid.extend(run.paid[-1][name] for name in run.world.incumbents)
+        return miner_row(referee, entry)
+
+    monkeypatch.setattr(Referee, "miner_row", play)
+    changes = {"neurons": 16, "epochs": 8, "workers": 1, "params": {"min_allowed_weights": 2}}
+    taonet.audit(NETWORK, **gamed.design(gives_up), only="is silent", **changes)
+    assert min(paid) == pytest.approx(max(paid)) and min(paid) > 0
+
+
+def test_too_few_weights_end_the_audit_only_if_nobody_is_ever_paid(taonet, row):
+    lonely = Attack("lonely", uids=0, stakes=[0.07], weights=lambda ballot: {ballot.rival: 1})
+    changes = {"neurons": 16, "epochs": 8, "params": {"min_allowed_weights": 2}}
+    assert not taonet.audit(NETWORK, **gamed.sound(), only=[], attacks=[lonely], **changes).findings
+
+    def best_only(miners, _):
+        return {max(miners, key=gamed.accuracy).uid: 1}
+
+    with pytest.raises(TaonetError, match="(?s)no honest miner was paid.*min_allowed_weights = 2"):
+        row(gamed.design(best_only), "is silent", **changes)

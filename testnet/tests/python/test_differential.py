@@ -26,15 +26,12 @@ DIFFERENCES = {
     "the first block": "no program runs during the start",
     "when validators act": "the test sets all weights",
     "`policy`": "no neuron has one",
+    "scores of zero": "the test sets all weights",
     "inherited weight": "the test sets all weights",
-    "`weights_set_rate_limit` above the tempo": "the limit is below the tempo",
     "addresses": "all neurons have `sdk = false`, and axons are compared only for their presence",
     "`issuance`": "the TAO of the SDK's accounts is subtracted",
-    "`add_miner`, `add_validator`": "the coldkey gets its TAO beforehand",
     "`revert`": "the same neurons run at a checkpoint and at its revert",
-    "`set_weights` with commit-reveal": "the Sim skips what the network refuses",
     "`send`": "only commands that need no node are sent",
-    "a neuron called `bob` in the file": "`bob` only joins later",
     "a call that cannot succeed": "the Sim must fail too, and is then reverted",
     "sales in a market": "a market has no warps or reverts, and no transactions near an epoch",
     "transactions in one block": "the events of a block are sorted, and only one hotkey sets children",
@@ -77,7 +74,7 @@ def shared_methods():
 
 def describe(dice, has_market):
     """A network whose neurons have no programs. The validator `everywhere` is on all subnets."""
-    names = [name for name in dice.sample(NAMES, len(NAMES)) if name != "bob"]
+    names = dice.sample(NAMES, len(NAMES))
 
     def neuron(name, **keys):
         return {"name": name, "command": False, "sdk": False, **keys}
@@ -331,15 +328,7 @@ class Pair:
     def step_weights(self):
         validator = self.dice.choice([self.validator()] * 4 + ["everywhere", self.neuron()])
         scores = {self.neuron(): self.dice.choice([0, 0.2, 1, 7]) for _ in range(self.dice.randint(1, 5))}
-        arguments = "set_weights", validator, scores, self.netuid, self.mechanism()
-        print(f"block {self.sim.height}: {arguments}")
-
-        on_network = self.call(self.net, *arguments)
-        if on_network.error == "WeightVecLengthIsLow" and self.sim.params(self.netuid)["commit_reveal_enabled"]:
-            # The Sim would commit these weights. Only its warning about a weight for oneself is due by now.
-            self.warnings[Sim] |= {text for text in self.warnings[Network] if "its own UID" in text}
-        else:
-            assert self.call(self.sim, *arguments) == on_network
+        self.do("set_weights", validator, scores, self.netuid, self.mechanism())
 
     def step_commit(self):
         reveal_at = self.dice.choice([None, self.sim.height + 4])
@@ -373,24 +362,26 @@ class Pair:
         owner = self.owner()
         serve = f"taonet axon set {self.netuid} --ip 127.0.0.1 --port {self.port} --no-wait && {SLEEP}"
 
-        self.do("fund", owner or name, 500)
+        if self.dice.random() < 0.5:
+            self.do("fund", owner or name, self.dice.choice([0.5, 500]))
         added = self.do("add_miner", name, command=serve, function=lambda: 1, coldkey=owner, netuid=self.netuid)
         if not added.error:
             assert added.value["name"] == name
+        self.read("balance", owner or name)
         self.do("remove", name if not added.error else "nobody")
 
     def step_add_validator(self):
         name = self.newcomer()
-        if self.do("register", name, None, self.netuid).error:
-            for backend in self.sim, self.net:
-                assert self.call(backend, "add_validator", name, tao=1, netuid=77).error
-            return
+        assert self.do("add_validator", name, tao=1, netuid=77).error
+        if self.dice.random() < 0.5:
+            self.do("register", name, None, self.netuid)
 
-        # A Sim always mints the stake.
-        self.net.fund(name, 900)
-        added = self.do("add_validator", name, tao=900, command=SLEEP, function=lambda _: None, netuid=self.netuid)
-        assert added.value["name"] == name
-        self.do("remove", name)
+        price = self.dice.choice([{"tao": 900}, {"tao": "1200 TAO"}, {"stake": 50}])
+        added = self.do("add_validator", name, **price, command=SLEEP, function=lambda _: None, netuid=self.netuid)
+        self.read("balance", name)
+        if not added.error:
+            assert added.value["name"] == name
+            self.do("remove", name)
 
     def step_stop(self):
         name = self.validator()
@@ -524,6 +515,28 @@ def test_only_warps_renew_weights_and_their_length_does_not_matter(taonet: Taone
             backend.revert("voted")
 
     assert outcomes == [outcomes[0]] * 6
+
+
+def test_both_start_and_add_neurons_alike(taonet, capsys):
+    validator = {"name": "ref", "stake": 5000, "command": f"taonet weights set -u 1 --uids 1 --weights 1; {SLEEP}"}
+    miners = [{"name": "bob", "command": False, "sdk": False}]
+    subnet = {"name": "s", "tempo": 10, "validators": [validator | {"function": lambda _: None}], "miners": miners}
+    description = {"network": {"authorities": 1}, "subnet": [subnet]}
+
+    for start in taonet.sim, taonet.up:
+        net = start(description, params={"weights_set_rate_limit": 100})
+        assert "has a tempo of 10, but validators must wait 100 blocks" in capsys.readouterr().err
+        assert [row.name for row in net.results()] == ["Bob", "ref"]
+
+        height = net.height
+        net.add_validator("late", tao="1200 TAO", command=False)
+        assert net.height == height + 2 and net.stake("late") > 0
+        assert net.balance("late") == pytest.approx(1000, abs=0.01)
+        with pytest.raises(TaonetError, match="SubnetNotExists"):
+            net.add_miner("lost", command=False, netuid=77)
+
+    taonet.sim(description, params={"weights_set_rate_limit": 10})
+    assert capsys.readouterr().err == ""
 
 
 def test_a_neuron_that_returns_in_another_role_leaves_the_old_one(taonet):

@@ -1,10 +1,7 @@
-"""On both backends: what a name means in `send`, neurons that run nothing, and warnings that fail no test."""
+"""On both backends: what a name means in `send`, neurons that run nothing, and what `set_weights` sends."""
 
-import re
 import subprocess
 import sys
-import warnings
-from contextlib import contextmanager
 
 import pytest
 from taonet import Network, TaonetError
@@ -26,15 +23,6 @@ def net(request, taonet_module):
     net.register("zoe")
     net.register("kid", "farm")
     return net
-
-
-@contextmanager
-def advised(pattern):
-    """Expects one warning that is shown, although warnings are errors."""
-    with warnings.catch_warnings(record=True) as caught:
-        yield
-    [warning] = caught
-    assert re.search(pattern, str(warning.message))
 
 
 def test_a_name_pays_and_is_paid_with_its_coldkey(net):
@@ -137,13 +125,23 @@ def test_a_neuron_that_returns_without_a_command_drops_its_function(taonet):
     assert sim.weights() == {"judge": {"miner-2": 1}}
 
 
-def test_zero_weights_fail_no_test(net):
-    with advised("judge are all zero"):
-        net.set_weights("judge", {"ann": 0})
+def test_set_weights_sends_zeros(net):
+    net.set_weights("judge", {"ann": 1})
+    net.set_weights("judge", {"ann": 0})
+    assert not net.weights()["judge"]
 
     net.set_param("min_allowed_weights", 2)
-    with advised("fewer non-zero"):
-        net.set_weights("judge", {"ann": 1, "rig": 0})
+    net.set_weights("judge", {"ann": 1, "rig": 0})
+    assert net.weights()["judge"] == {"ann": 1}
+
+
+def test_set_weights_commits_nothing_that_would_be_dropped(net):
+    net.set_param("commit_reveal_enabled", True)
+    net.set_param("min_allowed_weights", 2)
+    height = net.height
+    with pytest.raises(TaonetError, match="WeightVecLengthIsLow"):
+        net.set_weights("judge", {"ann": 1})
+    assert net.height == height
 
 
 TYPED = """

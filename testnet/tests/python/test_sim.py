@@ -268,7 +268,6 @@ def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
         ({"overrides": {"subnet.s.params.kappa": 0.3}, "params": {"kappa": 0.6}}, "no effect, because `params` sets"),
         ({"params": {"kapa": 0.5}}, "Did you mean `kappa`"),
         ({"params": {"kappa": 40000}}, "a fraction from 0 to 1"),
-        ({"params": {"min_allowed_weights": 3}}, "the weights of judge"),
         ({"functions": {"judge": lambda _: {"nobody": 1}}}, "judge scored 'nobody', which has no UID"),
         ({"functions": {"judge": lambda _: [1, 2]}}, "must map names or UIDs to numbers"),
         ({"functions": {"judge": lambda _: {"good": float("nan")}}}, "gave UID 1 an invalid score: nan"),

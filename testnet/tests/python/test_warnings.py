@@ -5,6 +5,7 @@ import itertools
 import re
 import shlex
 import sys
+import time
 import warnings
 
 import pytest
@@ -81,12 +82,6 @@ def winner_is_deregistered(sim):
     assert "a" not in sim
 
 
-def miners_keep_joining(sim):
-    for number in range(6):
-        sim.add_miner(f"new-{number}", function=lambda: 0)
-        sim.epochs(1)
-
-
 def new_version_key(sim):
     sim.epochs(3)
     sim.set_param("weights_version_key", sim.height)
@@ -125,29 +120,53 @@ def overtaken_by_hand(sim):
     sim.epochs(3)
 
 
-def overtaken_again_and_again(sim):
-    for version in range(1, 60):
+def overtaken_in_a_row(sim):
+    sim.epochs(3)
+    for version in 1, 2, 3:
         sim.set_param("weights_version_key", version)
-        sim.blocks(1)
+        sim.epochs(1)
+    sim.epochs(3)
+    assert len(sim.events("TimelockedWeightsDropped")) == 3
+
+
+def overtaken_by_two_kinds_of_change(sim):
+    sim.epochs(3)
+    sim.set_param("weights_version_key", 1)
+    sim.epochs(1)
+    sim.set_param("tempo", 2)
+    sim.epochs(8)
+    assert len({event.fields["error"] for event in sim.events("TimelockedWeightsDropped")}) == 2
+
+
+def ending_with(stop):
+    def run(sim):
+        sim.epochs(1)
+        sim.checkpoint("good")
+        epochs(sim)
+        getattr(sim, stop)("good" if stop == "revert" else "ref")
+
+    return run
 
 
 def until_it_is_dropped(sim):
+    sim.epochs(3)
+    sim.set_param("min_allowed_weights", 2)
     sim.until(lambda: sim.events("TimelockedWeightsDropped"))
 
 
 LOSSES = {
     "dropped": (network(only_a, HIDDEN), stricter_minimum, "ref were dropped.*WeightVecLengthIsLow"),
-    "dropped in until": (network(only_a, HIDDEN | {"min_allowed_weights": 2}), until_it_is_dropped, "ref were dropped"),
-    "doomed": (
-        network(None, HIDDEN | {"min_allowed_weights": 2}),
-        lambda sim: (sim.set_weights("ref", {"a": 1}), epochs(sim)),
-        "ref will be dropped",
-    ),
+    "dropped in until": (network(only_a, HIDDEN), until_it_is_dropped, "ref were dropped"),
     "nobody commits again": (network(None, HIDDEN), overtaken_by_hand, "IncorrectWeightVersionKey"),
-    "overtaken in a row": (network(both, HIDDEN), overtaken_again_and_again, "IncorrectWeightVersionKey"),
     "empty": (network(then({"a": 1}, {})), epochs, "last scores of ref are empty"),
     "one empty mechanism": (network(lambda _: [{"a": 1}, {}], TWO_MECHANISMS), epochs, "for mechanism 1 are empty"),
+    "zeros": (network(then({"a": 1}, {"a": 0, "b": 0})), epochs, "ref are all zero.*the subnet's owner"),
+    "hidden zeros": (network(lambda _: {"a": 0}, HIDDEN), epochs, "ref are all zero"),
+    "padded": (network(lambda _: {"a": 1, "b": 0}, {"min_allowed_weights": 2}), epochs, "only 1 above zero"),
+    "rounded to zero": (network(lambda _: {"a": 1, "b": 1e-6}, {"min_allowed_weights": 2}), epochs, "only 1 above"),
 }
+for stop in "kill", "pause", "remove", "revert":
+    LOSSES[f"empty before {stop}"] = network(then({"a": 1}, {})), ending_with(stop), "last scores of ref are empty"
 
 
 @pytest.mark.filterwarnings("ignore:.*no validator scores mechanism")
@@ -164,10 +183,8 @@ def test_lost_weights_fail_unless_the_test_allows_it(case):
 
 
 def test_the_opt_out_covers_weights_that_a_sim_refuses_at_once(taonet):
-    sim = taonet.sim(network(only_a))
-    sim.epochs(2)
-    sim.set_param("min_allowed_weights", 2)
-    with pytest.raises(TaonetError, match=r'may_lose_weights\("ref"\).*WeightVecLengthIsLow'):
+    sim = taonet.sim(network(lambda _: [{"a": 1}, {"a": 1}]))
+    with pytest.raises(TaonetError, match=r'may_lose_weights\("ref"\).*MechanismDoesNotExist'):
         sim.epochs(2)
 
     sim.may_lose_weights("ref")
@@ -175,7 +192,18 @@ def test_the_opt_out_covers_weights_that_a_sim_refuses_at_once(taonet):
     assert sim["a"].incentive == 1
 
 
-def test_a_program_whose_last_scores_are_empty_fails_the_test(taonet, subnet):
+@pytest.mark.parametrize("policy", ["honest", "late:1"])
+@pytest.mark.parametrize("later", [{"a": 0, "b": 0}, {"a": 0, "b": 1}])
+def test_old_weights_keep_paying_if_the_sdk_would_send_no_new_ones(taonet, policy, later):
+    description = network(then({"a": 3, "b": 1}, later), {"min_allowed_weights": 2})
+    sim = taonet.sim(description, overrides={"subnet.0.validators.ref.policy": policy})
+    sim.may_lose_weights("ref")
+    sim.epochs(6)
+    assert sim["a"].incentive == pytest.approx(0.75, abs=0.001) and sim["ref"].last_update < 4 * 12
+
+
+@pytest.mark.parametrize("words", [["kill", "judge"], ["net", "remove", "judge"], ["down"]], ids=" ".join)
+def test_a_program_whose_last_scores_are_empty_fails_the_test(taonet, subnet, words):
     (subnet / "validator.py").write_text(
         "import taonet\n"
         "chain = taonet.Chain()\n"
@@ -187,8 +215,63 @@ def test_a_program_whose_last_scores_are_empty_fails_the_test(taonet, subnet):
 
     net.commit(net.metagraph()[1].name, "stop")
     net.until((net.folder("judge") / "empty-scores").exists)
+    net.run(*words)
     with pytest.raises(TaonetError, match=r"(?s)last scores of judge are empty.*WeightsLost"):
         net.check()
+
+
+def test_a_with_block_fails_after_a_crash_unless_it_is_allowed(tmp_path):
+    description = network()
+    script = "taonet axon commit -u 5 --data x; until [ -e end ]; do sleep 0.1; done; exit 3"
+    description["subnet"][0]["miners"][0]["command"] = script
+
+    def crash(**options):
+        with Taonet(tmp_path) as taonet:
+            net = taonet.up(description, **options)
+            (net.folder("a") / "workdir/end").touch()
+            while not net.crashed():
+                time.sleep(0.1)
+
+    with pytest.raises(TaonetError, match=r'may_crash\("a"\)'):
+        crash()
+    crash(may_crash="a")
+
+
+def commit_hash(net):
+    net.send("weights", "commit", "-u", 5, "-k", "ref", "--uids", "a", "--weights", 1)
+
+
+def test_two_hash_commits_that_expire_fail_the_test_unless_a_reveal_follows(taonet):
+    net = taonet.up(network(None, HIDDEN))
+
+    # Nobody can reveal during a warp.
+    for wait in False, False, True:
+        commit_hash(net)
+        net.epochs(2, wait=wait)
+    net.check()
+
+    commit_hash(net)
+    net.epochs(2)
+    commit_hash(net)
+    with pytest.raises(TaonetError, match=r"(?s)last two commits of ref have expired without a reveal.*WeightsLost"):
+        net.check()
+
+    net.epochs(1)
+    net.send("weights", "reveal", "-u", 5, "-k", "ref")
+    net._weight_check.told.clear()
+    net.check()
+
+
+def test_the_hash_commits_of_a_killed_program_may_expire(taonet):
+    description = network(None, HIDDEN)
+    description["subnet"][0]["validators"][0]["command"] = "taonet weights commit -u 5 --uids 1 --weights 1; sleep 600"
+    net = taonet.up(description)
+    for _ in range(2):
+        commit_hash(net)
+
+    net.kill("ref")
+    net.epochs(3)
+    net.check()
 
 
 def test_a_validator_can_hand_its_scoring_object_to_a_successor(taonet):
@@ -242,19 +325,10 @@ def test_the_last_check_must_succeed_and_a_name_must_exist():
 FULL = {"max_allowed_uids": 3, "min_allowed_uids": 2, "min_non_immune_uids": 0, "immunity_period": 0}
 CASES = {
     "dropped in a warp": (network(only_a, HIDDEN), dropped_in_a_warp, "ref were dropped.*WeightVecLengthIsLow"),
-    "zeros": (network(then({"a": 1}, {"a": 0, "b": 0})), epochs, "ref are all zero"),
-    "hidden zeros": (network(lambda _: {"a": 0}, HIDDEN), epochs, "ref are all zero"),
-    "zeros by hand": (network(), lambda sim: sim.set_weights("ref", {"a": 0}), "ref are all zero"),
-    "padded": (network(lambda _: {"a": 1, "b": 0}, {"min_allowed_weights": 2}), epochs, "fewer non-zero"),
     "no permit": (network(both, stake=0), epochs, "ref is not setting weights.*permit"),
     "rate limit": (network(both, {"weights_set_rate_limit": 100}), newcomer, "late is not setting weights.*rate limit"),
     "unscored": (network(both, TWO_MECHANISMS), epochs, "no validator scores mechanism 1"),
     "expired": (network(both, {"activity_cutoff_factor": 1.0}), short_warps, "ref have expired.*Omit wait=False"),
-    "zeros for newcomers": (
-        network(lambda miners: {miner.uid: 0 for miner in miners}, HIDDEN),
-        miners_keep_joining,
-        "ref are all zero",
-    ),
     "failed check": (network(both), failed_check, "failed to check"),
     "overtaken once": (network(both, HIDDEN), new_version_key, None),
     "overtaken after a recovery": (
@@ -262,6 +336,8 @@ CASES = {
         lambda sim: (new_version_key(sim), new_version_key(sim)),
         None,
     ),
+    "overtaken in a row": (network(both, HIDDEN), overtaken_in_a_row, None),
+    "overtaken by two kinds of change": (network(both, HIDDEN), overtaken_by_two_kinds_of_change, None),
     "several commits overtaken at once": (
         network(both, HIDDEN | {"reveal_period": 3}),
         lambda sim: (new_version_key(sim), epochs(sim)),
@@ -269,7 +345,8 @@ CASES = {
     ),
     "winner takes all": (network(only_a, HIDDEN), epochs, None),
     "waits for its rate limit": (network(both, HIDDEN | {"weights_set_rate_limit": 30}), epochs, None),
-    "empty, but killed": (network(lambda _: {}), lambda sim: (epochs(sim), sim.kill("ref")), None),
+    "reverted": (network(both), ending_with("revert"), None),
+    "zeros by hand": (network(), lambda sim: (sim.set_weights("ref", {"a": 0}), epochs(sim)), None),
     "expired once": (network(both, HIDDEN), shorter_tempo, None),
     "empty at first": (network(then({}, {"a": 1})), epochs, None),
     "zeros at first": (network(then({"a": 0}, {"a": 1})), epochs, None),
@@ -335,6 +412,23 @@ def test_one_change_may_overtake_a_programs_commits_of_two_epochs(taonet):
     # A warp does not end the excuse.
     net.blocks(1, wait=False)
     net.check()
+
+
+def test_a_change_excuses_a_program_only_once(taonet):
+    description = network(None, HIDDEN)
+    description["subnet"][0]["validators"][0]["command"] = "taonet weights set -u 5 --uids 1 --weights 1; sleep 600"
+    net = taonet.up(description)
+    net.set_param("tempo", 10)
+
+    def lose_a_commit():
+        net.send("weights", "commit-timelocked", "-u", 5, "-k", "ref", "--uids", 1, "--weights", 1, "--round", 1000)
+        net.until(lambda since=net.height: net.events("TimelockedWeightsDropped", since=since))
+
+    lose_a_commit()
+    net.set_param("tempo", 8)
+    lose_a_commit()
+    with pytest.raises(TaonetError, match="ref were dropped.*TimelockExpired"):
+        lose_a_commit()
 
 
 def test_a_built_in_validator_commits_with_a_new_version_key_at_once(taonet):

@@ -82,6 +82,7 @@ def test_an_epoch_warns_if_the_weights_for_which_it_has_waited_fail_in_their_blo
     with Taonet() as taonet:
         net = taonet.up(PINNED | {"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **neurons}]})
         net.set_param("weights_version_key", 7)
+        net.may_lose_weights("judge")
         with bt.Subtensor(net.sdk_url) as client:
             net.epochs(1, wait=False)
             for version_key in 7, 3:

@@ -216,3 +216,4 @@ def test_a_sleeping_validator_is_followed_shared_between_tests_and_found_dead(tm
         (tmp_path / "break").touch()
         with pytest.raises(Exception, match=r"(?s)judge: .*exited with a traceback.*ZeroDivisionError"):
             net.until(lambda: False)
+        net.may_crash("judge")

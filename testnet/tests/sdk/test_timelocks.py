@@ -122,6 +122,7 @@ def started():
             "dev checkpoint ready",
         ]:
             net.run(*command.split())
+        net.may_lose_weights(HOTKEY)
         yield net
 
 

@@ -20,7 +20,7 @@ pub use nodes::{
     partition::{cut_off_last, let_leading_side_catch_up},
     permissions,
 };
-pub use weights::{expired_weights, refused_weights};
+pub use weights::{expired_weights, refused_weights, weight_rules::rate_limit_warning};
 
 pub(crate) use logs::{failed_tasks, refused_calls};
 pub(crate) use neurons::{late_validator, neuron_facts, watchdog};

@@ -60,6 +60,9 @@ class BatchingSim(Sim):
     def _check_weights(self, occasion: str) -> None:
         """Attacks cause useless weights on purpose, and the audit reports their effect itself."""
 
+    def _warn_at_start(self) -> None:
+        """An audit starts many Sims, and each would repeat the warnings."""
+
     def _end_of_first_rounds(self) -> int:
         """The audit's validators score only in a run."""
         return 0

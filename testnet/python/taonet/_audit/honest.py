@@ -70,6 +70,8 @@ def run_baseline(world: World, seed: int, *, is_mirrored: bool) -> Baseline:
 
     if not any(map(any, rewards)) and not run.bad_score:
         hint = "Return scores above 0 for good miners. If the ground truth arrives late, raise `epochs`."
+        if (minimum := int(world.settings["min_allowed_weights"])) > 1:
+            hint += f" SDK 11 sends no weights unless min_allowed_weights = {minimum} of them are above 0."
         raise invalid(f"no honest miner was paid in {run.epoch} epochs", hint)
     return Baseline(rewards, run.bad_score, run.epoch)
 

@@ -23,6 +23,7 @@ from .._chain import Neuron
 from .._coroutines import is_async
 from .._description import Function, invalid
 from .._late import Late, unwrapped
+from .._sdk_weights import as_sent
 from .._sim import Miner, Round, Stakes, miners_of, no_answer
 from .design import Attack, Ballot, Calls, Turn, described
 from .shapes import COMMITMENT, Question, Survey, attack_rng, copy_of, is_same
@@ -315,11 +316,15 @@ class Run:
         if self.epoch not in self.scores:
             self.scores[self.epoch] = {name: scores[uid] for name, uid in self.uids.items() if uid in scores}
 
-        if validator not in self.weight_overrides:
-            return scores or None
-        self.reseed("weights")
-        weights = self.weight_overrides[validator](dict(scores))
-        return None if weights is None else dict(by_uid(weights, self._keys, validator))
+        minimum = int(self.world.settings["min_allowed_weights"])
+        if validator in self.weight_overrides:
+            self.reseed("weights")
+            weights = self.weight_overrides[validator](dict(scores))
+            scores = dict(by_uid({} if weights is None else weights, self._keys, validator))
+            # An attacker needs no SDK, so it can send whatever the chain accepts.
+            if len(scores) >= minimum:
+                return scores or None
+        return dict(as_sent(scores.items(), self._keys.get(validator), minimum)) or None
 
     def _score(self, validator: str, round: Round) -> Scores:
         miners = self._miners(round)

@@ -104,6 +104,16 @@ pub(crate) fn not_awaited(validator: &NeuronRecord, refusal: &ApiError) -> Strin
     format!("not waiting for {}, because {}", validator.name, sentence(refusal))
 }
 
+/// A warning if a subnet's rate limit for weights is longer than its tempo.
+pub fn rate_limit_warning(netuid: u16, tempo: u64, limit: u64) -> Option<String> {
+    (tempo < limit).then(|| {
+        format!(
+            "subnet {netuid} has a tempo of {tempo}, but validators must wait {limit} blocks between weight updates, \
+             so epochs will run without new weights; to change that, set weights_set_rate_limit = 0"
+        )
+    })
+}
+
 /// What a user should know about the custom validators of a network that has just started.
 pub(crate) async fn warnings(client: &Client, record: &NetworkRecord) -> Result<Vec<String>, ApiError> {
     let mut all = Vec::new();
@@ -115,11 +125,9 @@ pub(crate) async fn warnings(client: &Client, record: &NetworkRecord) -> Result<
         let netuid = neuron.netuid;
         let tempo = client.subnet(netuid).await?.tempo;
         let limit: u64 = client.parameter(Some(netuid), ParamId::weights_set_rate_limit).await?;
-        let too_short = format!(
-            "subnet {netuid} has a tempo of {tempo}, but validators must wait {limit} blocks between weight updates, \
-             so epochs will run without new weights; to change that, set weights_set_rate_limit = 0"
-        );
-        if u64::from(tempo) < limit && !all.contains(&too_short) {
+        if let Some(too_short) = rate_limit_warning(netuid, tempo.into(), limit)
+            && !all.contains(&too_short)
+        {
             all.push(too_short);
         }
 

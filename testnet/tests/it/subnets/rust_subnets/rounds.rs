@@ -99,6 +99,21 @@ fn dropped_weights_fail_the_run(backend: Backend) -> Result<()> {
 }
 
 #[test]
+fn each_change_excuses_the_commits_that_it_overtakes() -> Result<()> {
+    let mut net = start(Backend::Sim, two_miners().param("commit_reveal_enabled", true))?;
+    net.run_epochs(3)?;
+
+    for version in 1..=4 {
+        net.set_param("ping", "weights_version", version)?;
+        net.run_epochs(1)?;
+    }
+    assert!(net.log("judge")?.matches("IncorrectWeightVersionKey").count() > 1);
+
+    net.run_epochs(2)?;
+    Ok(net.check_rounds()?)
+}
+
+#[test]
 fn only_weights_that_are_empty_at_the_end_fail_the_test() -> Result<()> {
     let fails = |last_code: Validator, before_the_end: fn(&mut Testnet) -> Result<()>| -> Result<bool> {
         let mut net = start(Backend::Sim, two_miners())?;
@@ -113,12 +128,13 @@ fn only_weights_that_are_empty_at_the_end_fail_the_test() -> Result<()> {
     let empty = || returning(|_| Weights::new());
 
     assert!(fails(empty(), |_| Ok(()))?);
+    assert!(fails(empty(), |net| Ok(net.kill("judge")?))?);
     assert!(fails(returning(|round| [(round.miners()[0].coldkey, 1.0)].into()), |_| Ok(()))?);
 
     assert!(!fails(pays_for_answers(), |_| Ok(()))?);
     assert!(!fails(returning(|round| [(round.miners()[0].hotkey, 0.0)].into()), |_| Ok(()))?);
     assert!(!fails(empty(), |net| Ok(net.may_lose_weights("judge")?))?);
-    assert!(!fails(empty(), |net| Ok(net.kill("judge")?))?);
+    assert!(!fails(pays_for_answers(), |net| Ok(net.kill("judge")?))?);
     Ok(())
 }
 
