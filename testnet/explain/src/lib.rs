@@ -20,6 +20,7 @@ pub mod emission;
 pub mod epoch;
 pub mod error;
 pub mod figures;
+mod forecast;
 pub mod payout;
 pub mod price;
 pub mod removal;

@@ -8,14 +8,11 @@
 use super::ExplainError;
 use std::cell::RefCell;
 use taonet_chain::{
-    Block, BlockContext, Event, Hash, Network, Receipt,
-    ledger::{
-        epochs::{self, Earnings},
-        subnets,
-    },
-    query, replay,
+    Block, Event, Network, Receipt,
+    ledger::epochs::{self, Earnings},
+    replay,
     state::{Overlay, StateRead},
-    step::{StepEvent, step_observed},
+    step::StepEvent,
 };
 use taonet_subnets::{
     amount::Alpha,
@@ -69,6 +66,8 @@ pub struct BlockTrace {
     pub receipts: usize,
     /// The events `TimelockedWeightsDropped` of earlier blocks, with their heights. See [`BlockTrace::with_past`].
     pub earlier_drops: Vec<(u64, Event)>,
+    /// Whether the block is still to come, and has only run in advance.
+    pub is_forecast: bool,
 }
 
 impl BlockTrace {
@@ -121,11 +120,12 @@ pub fn trace(
         entries: replayed.changes.len(),
         receipts: replayed.receipts.len(),
         earlier_drops: Vec::new(),
+        is_forecast: false,
     })
 }
 
 /// Runs an epoch, and adds it to `ran`.
-fn run(
+pub(super) fn run(
     state: &mut Overlay<'_>,
     netuid: u16,
     block: u64,
@@ -147,37 +147,6 @@ fn run(
         earnings: earnings.clone(),
     });
     earnings
-}
-
-/// Runs the block step of a subnet's next epoch on a copy of the state after block `height`. The blocks between are
-/// left out, and the epochs of other subnets pay no neuron. Returns `None` if no epoch is scheduled.
-pub(super) fn next_epoch(state: &dyn StateRead, height: u64, netuid: u16) -> Option<BlockTrace> {
-    let next = height.saturating_add(1);
-    let due = query::epoch_info(state, netuid)?.next_epoch(state, height)?.max(next.saturating_add(1));
-
-    let mut copy = Overlay::new(state);
-    let ran = RefCell::new(Vec::new());
-    let run_epoch = |state: &mut Overlay<'_>, of, block, emission| {
-        if of == netuid { run(state, netuid, block, emission, &ran) } else { Vec::new() }
-    };
-
-    // An overdue epoch runs at once, and each other subnet can defer an epoch by a block.
-    let later = due..=due.saturating_add(subnets::netuids(state).len() as u64);
-    for number in [next].into_iter().chain(later) {
-        if number == due {
-            subnets::skip_blocks(&mut copy, netuid, due.saturating_sub(next).saturating_sub(1));
-        }
-
-        let block = BlockContext { number, author: None, parent_hash: Hash::ZERO };
-        let mut step_events = Vec::new();
-        let events = step_observed(&mut copy, &block, &run_epoch, &mut step_events);
-
-        let epochs = ran.take();
-        if !epochs.is_empty() {
-            return Some(BlockTrace { block: number, step_events, epochs, events, ..BlockTrace::default() });
-        }
-    }
-    None
 }
 
 /// Checks that the parts of an amount add up.

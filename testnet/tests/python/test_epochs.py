@@ -39,6 +39,18 @@ def test_the_next_epoch_runs_when_it_is_announced_after_a_change_of_the_tempo(st
     assert (net.height, net.subnet().last_epoch, net.subnet().next_epoch) == (block, block, block + tempo)
 
 
+def test_the_forecast_counts_hidden_weights_in_the_epoch_that_counts_them(start):
+    net = start(network(commit_reveal_enabled=True))
+    net.set_weights("judge", {"ann": 1})
+    net.epochs(1)
+    forecast = words(net.explain())
+    assert "the epoch in block 40 pays it" in forecast and "expired" not in forecast
+    assert net["ann"].incentive == 0
+
+    net.epochs(1)
+    assert (net.height, net["ann"].incentive) == (40, 1)
+
+
 def test_the_next_epoch_is_a_whole_tempo_away_when_epochs_are_switched_on_again(taonet):
     sim = taonet.sim(network())
     sim.epochs(1)

@@ -31,6 +31,9 @@ pub(super) fn notes(
     // Commits by hash, which the validator has to reveal itself.
     let by_hash = open.by_hash.iter().filter(|commit| commit.hotkey == hotkey).map(|commit| {
         let state = match due(commit.epoch) {
+            due if trace.is_forecast && due.saturating_add(1) == open.epoch => {
+                format!("{HIDDEN}, and counts only if it is revealed before block {}", trace.block)
+            }
             due if due < open.epoch => format!("was not revealed, and expired in epoch {}", due + 1),
             due => format!("{HIDDEN}; it can be revealed after epoch {due}"),
         };

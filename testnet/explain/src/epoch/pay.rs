@@ -6,8 +6,8 @@
 //!    the shortfall says so. This way, no cause needs a rule of its own that tells whether it has been fixed.
 //!
 //! `Causes` examines one epoch, and `Pay` has two of them: `last`, and the forecast in `next`. For the forecast,
-//! `trace::next_epoch` skips the blocks until the epoch is due. So the forecast has the real block number, but only the
-//! alpha that is set aside by now, plus that of the few block steps that it runs.
+//! `forecast::next_epoch` skips most blocks until the epoch is due. So the forecast has the real block number, but only
+//! the alpha that is set aside by now, plus that of the few block steps that it runs.
 
 pub use super::shortfall::{Participant, Role, Shortfall, why_no_alpha};
 
@@ -18,7 +18,11 @@ use super::{
     rate_limit::waiting_validators,
     root_advice::{outvoted_advice, root_advice},
 };
-use crate::{BlockTrace, ExplainError, Names, grouped, trace::next_epoch};
+use crate::{
+    BlockTrace, ExplainError, Names,
+    forecast::{Forecast, next_epoch},
+    grouped,
+};
 use std::cell::OnceCell;
 use taonet_chain::{
     AccountId,
@@ -88,7 +92,15 @@ pub struct Pay<'s> {
     height: u64,
     names: &'s Names,
     /// The next epoch, which runs in advance when it is first needed.
-    next: OnceCell<Result<Option<(Epoch, BlockTrace)>, ExplainError>>,
+    next: OnceCell<Result<Option<NextEpoch>, ExplainError>>,
+}
+
+/// An epoch that has run in advance.
+struct NextEpoch {
+    epoch: Epoch,
+    trace: BlockTrace,
+    /// The number of blocks for which it pays. The forecast skips the others.
+    blocks: u64,
 }
 
 impl<'s> Pay<'s> {
@@ -201,17 +213,21 @@ impl<'s> Pay<'s> {
     /// The next epoch, as it would run on a copy of the present state if nobody did anything.
     fn next(&self) -> Result<Option<Causes<'_>>, &ExplainError> {
         let next = self.next.get_or_init(|| {
-            let Some(trace) = next_epoch(self.now, self.height, self.netuid) else { return Ok(None) };
+            let Some(Forecast { trace, before, blocks }) = next_epoch(self.now, self.height, self.netuid)
+            else {
+                return Ok(None);
+            };
             let count = trace.epochs.first().map_or(1, |ran| ran.ballots.len());
             let mechanism = self.last.map_or(0, |last| last.epoch.mechanism).min(count.saturating_sub(1));
-            Ok(Some((epoch(&trace, self.now, self.netuid, mechanism, self.names)?, trace)))
+
+            let epoch = epoch(&trace, &before, self.netuid, mechanism, self.names)?;
+            let blocks = (self.height + 1).saturating_sub(epoch.since) + blocks;
+            Ok(Some(NextEpoch { epoch, trace, blocks }))
         });
 
-        Ok(next.as_ref()?.as_ref().and_then(|(epoch, trace)| {
-            // The epoch runs early, so it pays only for the blocks up to the next one.
-            let blocks = self.height.saturating_add(2).saturating_sub(epoch.since);
+        Ok(next.as_ref()?.as_ref().and_then(|NextEpoch { epoch, trace, blocks }| {
             let scored = self.last.and_then(|last| last.scored);
-            Some(Causes { blocks, scored, ..Causes::new(epoch, trace, self.now, self.names)? })
+            Some(Causes { blocks: *blocks, scored, ..Causes::new(epoch, trace, self.now, self.names)? })
         }))
     }
 

@@ -5,6 +5,7 @@ mod bounds;
 mod causes;
 mod dissolutions;
 mod figures;
+mod forecasts;
 mod learners;
 mod market_note;
 mod mistakes;
