@@ -165,6 +165,14 @@ pub struct SubnetEmission {
     pub set_aside: SetAside,
 }
 
+impl SubnetEmission {
+    /// The part of `alpha_out` that the owner's split burns or recycles.
+    pub(super) const fn removed_by_split(&self) -> u64 {
+        let SetAside { owner, miners, validators, root, recycled, dust } = self.set_aside;
+        self.alpha_out.saturating_sub(owner + miners + validators + root + recycled + dust)
+    }
+}
+
 /// The recipients of a subnet's alpha.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct SetAside {

@@ -19,6 +19,9 @@ use taonet_subnets::{
 };
 use taonet_support::layout::pastable;
 
+/// Two prices that differ by at most this fraction count as equal.
+const ROUNDING: f64 = 0.001;
+
 /// The trade to explain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
@@ -71,9 +74,15 @@ pub struct Price {
     pub fee_rate: f64,
     /// The price at which the trade stops.
     pub limit: f64,
-    /// The largest amount, fee included, that can be traded before the price reaches the limit; `None` if the pool
-    /// rejects such a trade.
+    /// Whether the user has chosen that limit.
+    #[serde(skip)]
+    pub has_own_limit: bool,
+    /// The largest amount, fee included, that one order with this limit can trade; `None` if the pool rejects such a
+    /// trade.
     pub most: Option<u64>,
+    /// Whether trading `most` takes the price to the limit. The pool stops an order earlier if the limit is far away
+    /// (pools.md section 6).
+    pub most_reaches_limit: bool,
     /// The largest amount that the pool accepts in one trade: 1,000 times the reserve of the input token.
     pub largest: u64,
     /// The minimum stake, in rao.
@@ -136,6 +145,7 @@ pub fn price(
         Order::Buy(_) => ("buy", DEFAULT_BUY_LIMIT),
         Order::Sell(_) => ("sell", DEFAULT_SELL_LIMIT),
     };
+    let has_own_limit = limit.is_some();
     let limit = limit.unwrap_or(default_limit);
 
     // The chain checks a trade before the pool sees it, so its refusal goes first.
@@ -165,12 +175,27 @@ pub fn price(
         price: long_decimal(pool.price()),
         fee_rate: ratio(fee_rate.into(), u16::MAX.into()),
         limit: ratio(limit, RAO_PER_TAO),
+        has_own_limit,
         most: most.ok(),
+        most_reaches_limit: reaches_limit(&pool, order, limit, fee_rate),
         largest: order.input_reserve(&pool).saturating_mul(MAX_INPUT_RATIO),
         min_stake: params::network(state).min_stake,
         trade,
         refusal,
     })
+}
+
+/// Whether the largest order in the direction of `order` ends at the limit price.
+fn reaches_limit(pool: &Pool, order: Order, limit: u64, fee_rate: u16) -> bool {
+    let amount = order.input_reserve(pool).saturating_mul(MAX_INPUT_RATIO);
+    let largest = match order {
+        Order::Buy(_) => Order::Buy(amount),
+        Order::Sell(_) => Order::Sell(amount),
+    };
+
+    let price = ratio(limit, RAO_PER_TAO);
+    trade(pool, largest, limit, fee_rate)
+        .is_ok_and(|trade| (trade.price_after - price).abs() <= price * ROUNDING)
 }
 
 /// Why the chain would refuse a trade before it asks the pool.

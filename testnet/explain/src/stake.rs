@@ -3,14 +3,15 @@
 //! Rules:
 //! 1. The chain does not store what a coldkey paid, so the explanation adds up the events that the node keeps. Stake
 //!    that existed at genesis counts as bought at the genesis price.
-//! 2. The value of a stake is found by simulating the sale of the whole stake on a copy of the pool.
+//! 2. The value of a stake is found by simulating the sale of the whole stake on a copy of the pool, in several
+//!    orders if it is too large for one.
 //! 3. The gain is `sale + received - paid`. It is split into four parts by cause: `from_rewards`, `from_price`,
 //!    `from_destroyed` and `from_selling` (see [`Position`]).
 //!
 //! `stake` needs the events in the order in which the chain emitted them, because it reads some of them together with
 //! their neighbours. `EVENTS` tells the caller which kinds to fetch. To handle another event here, add it there too.
 
-use super::Names;
+use super::{Names, worth::sell_all};
 use serde::Serialize;
 use std::{cmp::Reverse, collections::BTreeSet};
 use taonet_chain::{
@@ -20,10 +21,7 @@ use taonet_chain::{
     query::{self, Price, StakeInfo},
     state::StateRead,
 };
-use taonet_subnets::{
-    amount::Alpha,
-    pool::{DEFAULT_SELL_LIMIT, Pool},
-};
+use taonet_subnets::{amount::Alpha, pool::Pool};
 
 /// The variant indices of the events that [`stake`] reads.
 pub const EVENTS: [u8; 10] = [
@@ -68,28 +66,35 @@ pub struct Position {
     pub hotkeys: Vec<(String, u64)>,
     /// The trades of the coldkey, oldest first. Stake that existed at genesis appears as [`Kind::Received`] in block 0.
     pub trades: Vec<StakeChange>,
-    /// The TAO that the coldkey spent on all purchases.
+    /// The TAO that the coldkey spent on all purchases, plus `was_given`.
     pub paid: u64,
-    /// The TAO that the coldkey received from all sales.
+    /// The TAO that the coldkey received from all sales, plus `gave_away`.
     pub received: u64,
+    /// The value of the stake that it got from other coldkeys or at genesis, at that time.
+    pub was_given: u64,
+    /// The value of the stake that it transferred to other coldkeys, at that time.
+    pub gave_away: u64,
     /// The current price, in rao for one alpha.
     pub price: u64,
     /// The TAO that selling the whole stake would yield now.
     pub sale: u64,
+    /// The number of orders that this sale needs; 0 if the pool would pay nothing.
+    pub orders: u32,
     /// The TAO that selling the whole stake would yield if all other stakers sold first.
     pub sale_as_last: u64,
     /// `sale + received - paid`.
     pub gain: i64,
     /// Alpha that the coldkey did not buy: emission, and payments from customers.
     pub rewards_alpha: i64,
-    /// The value of `rewards_alpha` at the current price.
-    pub from_rewards: i64,
+    /// The value of `rewards_alpha` at the current price. This and the next three parts are `None` if the price is so
+    /// high that they do not fit into 64 bits.
+    pub from_rewards: Option<i64>,
     /// The gain or loss from price changes since the coldkey's trades.
-    pub from_price: i64,
+    pub from_price: Option<i64>,
     /// The loss from alpha that the coldkey burned or recycled.
-    pub from_destroyed: i64,
+    pub from_destroyed: Option<i64>,
     /// The loss from the price impact and the fee of the sale.
-    pub from_selling: i64,
+    pub from_selling: Option<i64>,
     /// The TAO that other coldkeys have spent on alpha since this coldkey's first trade.
     pub others_bought: u64,
     /// The TAO that other coldkeys have received for alpha since this coldkey's first trade.
@@ -115,6 +120,17 @@ pub struct StakeChange {
     pub alpha: u64,
     /// The TAO, fee included. If the alpha was transferred instead of traded, this is the alpha's value at that time.
     pub tao: u64,
+    /// Whether a pool has traded. A gift of stake on another subnet is traded too, by a sale and a purchase.
+    #[serde(skip)]
+    is_traded: bool,
+}
+
+impl StakeChange {
+    /// The change as the pool saw it, if it was a trade.
+    fn as_trade(&self) -> Option<StakeChange> {
+        let kind = if matches!(self.kind, Kind::Bought | Kind::Received) { Kind::Bought } else { Kind::Sold };
+        self.is_traded.then(|| StakeChange { kind, ..self.clone() })
+    }
 }
 
 /// The kind of a change. A transfer of stake counts as `Gave` and `Received`, and stake in the genesis counts as
@@ -160,7 +176,7 @@ pub fn stake(
             let own =
                 || trades.iter().filter(|trade| trade.netuid == *netuid && keys.contains(&trade.coldkey));
             if own().next().is_some() {
-                dissolved.push((*netuid, *block, sum(own(), &[Kind::Bought, Kind::Received]).tao));
+                dissolved.push((*netuid, *block, sum(own(), &[Kind::Bought]).tao));
             }
         }
         record(&mut trades, *block, event);
@@ -199,7 +215,8 @@ pub fn key_in_block(events: &[(u64, Event)], coldkey: &AccountId, block: u64) ->
 }
 
 fn trade(block: u64, netuid: u16, coldkey: AccountId, kind: Kind, alpha: Alpha, tao: u64) -> StakeChange {
-    StakeChange { block, netuid, coldkey, name: String::new(), kind, alpha: alpha.units(), tao }
+    let is_traded = matches!(kind, Kind::Bought | Kind::Sold);
+    StakeChange { block, netuid, coldkey, name: String::new(), kind, alpha: alpha.units(), tao, is_traded }
 }
 
 /// Applies an event to the trades of all accounts.
@@ -216,21 +233,24 @@ fn record(trades: &mut Vec<StakeChange>, block: u64, event: &Event) {
         | Event::AlphaRecycled { coldkey, amount, netuid, .. } => {
             trades.push(trade(block, netuid, coldkey, Kind::Destroyed, amount, 0));
         }
-        // Before `StakeMoved` or `StakeTransferred`, the chain emits a sale event and a purchase event. If the stake
-        // stays within one subnet, these two events are not real trades.
-        Event::StakeMoved { origin_netuid, destination_netuid, .. }
-            if origin_netuid == destination_netuid =>
-        {
-            trades.truncate(trades.len().saturating_sub(2));
+        Event::StakeMoved { coldkey, origin_netuid, destination_netuid, .. } => {
+            relabel_move(trades, coldkey, coldkey, origin_netuid == destination_netuid);
         }
-        Event::StakeTransferred { origin_netuid, destination_netuid, .. }
-        | Event::StakeAndHotkeyTransferred { origin_netuid, destination_netuid, .. }
-            if origin_netuid == destination_netuid =>
-        {
-            if let [.., from, to] = trades.as_mut_slice() {
-                from.kind = Kind::Gave;
-                to.kind = Kind::Received;
-            }
+        Event::StakeTransferred {
+            origin_coldkey,
+            destination_coldkey,
+            origin_netuid,
+            destination_netuid,
+            ..
+        }
+        | Event::StakeAndHotkeyTransferred {
+            origin_coldkey,
+            destination_coldkey,
+            origin_netuid,
+            destination_netuid,
+            ..
+        } => {
+            relabel_move(trades, origin_coldkey, destination_coldkey, origin_netuid == destination_netuid);
         }
         Event::NetworkRemoved { netuid } => trades.retain(|trade| trade.netuid != netuid),
         Event::ColdkeySwapped { old_coldkey, new_coldkey } => {
@@ -239,6 +259,23 @@ fn record(trades: &mut Vec<StakeChange>, block: u64, event: &Event) {
             }
         }
         _ => {}
+    }
+}
+
+/// Corrects the last trades after a move of stake, which the chain has reported as a sale and a purchase. Within one
+/// subnet, nothing was traded. Between two coldkeys, the move is a gift.
+fn relabel_move(trades: &mut Vec<StakeChange>, from: AccountId, to: AccountId, is_within_subnet: bool) {
+    // There is no purchase if the sale has brought too little to stake.
+    let has_purchase = trades.last().is_some_and(|trade| trade.kind == Kind::Bought);
+    let sale = trades.len().saturating_sub(1 + usize::from(has_purchase));
+
+    if from != to {
+        for (trade, kind) in trades[sale..].iter_mut().zip([Kind::Gave, Kind::Received]) {
+            trade.kind = kind;
+            trade.is_traded = !is_within_subnet;
+        }
+    } else if is_within_subnet {
+        trades.truncate(sale);
     }
 }
 
@@ -269,14 +306,14 @@ impl Position {
     fn add_trades(&mut self, all: &[StakeChange], coldkey: &AccountId, names: &Names) {
         let here = all.iter().filter(|trade| trade.netuid == self.netuid);
         let since_first = here.skip_while(|trade| trade.coldkey != *coldkey);
-        let (own, mut others): (Vec<_>, Vec<_>) = since_first.partition(|trade| trade.coldkey == *coldkey);
-        others.retain(|trade| matches!(trade.kind, Kind::Bought | Kind::Sold));
+        let (own, others): (Vec<_>, Vec<_>) = since_first.partition(|trade| trade.coldkey == *coldkey);
+        let mut others = Vec::from_iter(others.into_iter().filter_map(StakeChange::as_trade));
         others.sort_by_key(|trade| Reverse(trade.tao));
 
-        self.others_bought = sum(others.iter().copied(), &[Kind::Bought]).tao;
-        self.others_sold = sum(others.iter().copied(), &[Kind::Sold]).tao;
+        self.others_bought = sum(&others, &[Kind::Bought]).tao;
+        self.others_sold = sum(&others, &[Kind::Sold]).tao;
         let named = |trade: &StakeChange| StakeChange { name: names.of(&trade.coldkey), ..trade.clone() };
-        self.largest = others.into_iter().take(NAMED_TRADES).map(named).collect();
+        self.largest = others.iter().take(NAMED_TRADES).map(named).collect();
         self.trades = own.into_iter().map(named).collect();
     }
 
@@ -284,10 +321,6 @@ impl Position {
     fn add_values(&mut self, state: &dyn StateRead) {
         let pool = subnets::state_of(state, self.netuid).unwrap_or_default().pool;
         let fee_rate = params::subnet(state, self.netuid).fee_rate;
-        let sell = |pool: &mut Pool, alpha| {
-            pool.sell(Alpha::new(alpha), DEFAULT_SELL_LIMIT, fee_rate).map_or(0, |sale| sale.paid_out.units())
-        };
-        let worth = |alpha| pool.worth(Alpha::new(alpha)).units();
         let held: u64 = self.hotkeys.iter().map(|(_, alpha)| alpha).sum();
 
         // Sell on two copies of the pool: in one alone, and in the other after everybody else.
@@ -295,27 +328,41 @@ impl Position {
             stakes::share_pools(state, self.netuid).iter().map(|(_, shares)| shares.value.units()).sum();
         let mut alone = pool;
         let mut after_others = pool;
-        sell(&mut after_others, staked.saturating_sub(held));
-        self.sale = sell(&mut alone, held);
-        self.sale_as_last = sell(&mut after_others, held);
+        sell_all(&mut after_others, staked.saturating_sub(held), fee_rate);
+        let sale = sell_all(&mut alone, held, fee_rate);
+        self.sale = sale.tao;
+        self.orders = sale.orders;
+        self.sale_as_last = sell_all(&mut after_others, held, fee_rate).tao;
 
         let acquired = sum(&self.trades, &[Kind::Bought, Kind::Received]);
         let disposed = sum(&self.trades, &[Kind::Sold, Kind::Gave, Kind::Destroyed]);
         self.paid = acquired.tao;
         self.received = disposed.tao;
+        self.was_given = sum(&self.trades, &[Kind::Received]).tao;
+        self.gave_away = sum(&self.trades, &[Kind::Gave]).tao;
         self.price = Price::from(pool.price()).rao;
         self.gain = difference(self.sale.saturating_add(disposed.tao), acquired.tao);
 
         // Alpha that no trade explains is a reward.
         self.rewards_alpha = difference(held.saturating_add(disposed.alpha), acquired.alpha);
-        self.from_rewards =
-            difference(worth(self.rewards_alpha.unsigned_abs()), 0) * self.rewards_alpha.signum();
-        self.from_destroyed = difference(0, worth(sum(&self.trades, &[Kind::Destroyed]).alpha));
-        self.from_selling = difference(self.sale, worth(held));
+        if let Some([rewards, price, destroyed, selling]) = self.split_gain(&pool, held) {
+            self.from_rewards = Some(rewards);
+            self.from_price = Some(price);
+            self.from_destroyed = Some(destroyed);
+            self.from_selling = Some(selling);
+        }
+    }
+
+    /// The parts of the gain, in the order of their fields. `None` if one of them overflows.
+    fn split_gain(&self, pool: &Pool, held: u64) -> Option<[i64; 4]> {
+        let worth = |alpha| i64::try_from(pool.worth(Alpha::new(alpha)).units()).ok();
+        let rewards = worth(self.rewards_alpha.unsigned_abs())? * self.rewards_alpha.signum();
+        let destroyed = -worth(sum(&self.trades, &[Kind::Destroyed]).alpha)?;
+        let selling = i64::try_from(self.sale).ok()? - worth(held)?;
 
         // The rest of the gain comes from the price.
-        let others = [self.from_rewards, self.from_destroyed, self.from_selling];
-        self.from_price = others.into_iter().fold(self.gain, i64::saturating_sub);
+        let price = [rewards, destroyed, selling].into_iter().try_fold(self.gain, i64::checked_sub)?;
+        Some([rewards, price, destroyed, selling])
     }
 }
 

@@ -4,7 +4,10 @@ use taonet_chain::{
     ledger::{neurons, params, subnets},
     state::StateRead,
 };
-use taonet_subnets::{amount::Alpha, pool::DEFAULT_SELL_LIMIT};
+use taonet_subnets::{
+    amount::Alpha,
+    pool::{DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, Mechanism, Pool},
+};
 
 /// The warning that is shown beside amounts of TAO if one subnet gets all new TAO.
 pub const TAKES_ALL: &str = "One subnet takes all new TAO here, so amounts in TAO are far higher than on \
@@ -19,11 +22,53 @@ pub fn unrivalled<N>(mut emissions: impl Iterator<Item = (N, f64)> + Clone) -> O
     emissions.find(|(_, tao)| *tao > all * NEARLY_ALL).map(|(netuid, _)| netuid)
 }
 
-/// The RAO that one sale of this alpha would bring now, after its price impact and the pool's fee.
+/// The most orders into which a sale is split. Each but the last multiplies the pool's alpha, so a few are enough.
+const MAX_ORDERS: u32 = 64;
+
+/// The result of [`sell_all`].
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Sale {
+    /// The RAO that the seller gets.
+    pub(crate) tao: u64,
+    /// The number of orders that the pool has filled.
+    pub(crate) orders: u32,
+}
+
+/// Sells as much of `alpha` as the pool takes. An amount that is too large for one order is sold in several.
+pub(crate) fn sell_all(pool: &mut Pool, alpha: u64, fee_rate: u16) -> Sale {
+    let mut sale = Sale::default();
+    let mut left = Alpha::new(alpha);
+
+    while !left.is_zero() && sale.orders < MAX_ORDERS {
+        let order = match pool.mechanism {
+            Mechanism::Stable => left,
+            Mechanism::Dynamic => left.min(pool.alpha.saturating_mul(MAX_INPUT_RATIO)),
+        };
+        // An order of this size is refused only if it would bring nothing.
+        let Ok(trade) = pool.sell(order, DEFAULT_SELL_LIMIT, fee_rate) else { break };
+        if trade.paid_out.is_zero() {
+            break;
+        }
+
+        left = left.saturating_sub(trade.paid_in.saturating_add(trade.fee));
+        sale.tao = sale.tao.saturating_add(trade.paid_out.units());
+        sale.orders += 1;
+    }
+    sale
+}
+
+/// The RAO that selling this alpha would bring now, after the price impact and the pool's fee. An amount that is too
+/// large for one order is sold in several.
 pub fn if_sold(state: &dyn StateRead, netuid: u16, alpha: u64) -> u64 {
-    let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
-    let sale = pool.quote_sell(Alpha::new(alpha), DEFAULT_SELL_LIMIT, params::subnet(state, netuid).fee_rate);
-    sale.map_or(0, |sale| sale.paid_out.units())
+    let mut pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
+    sell_all(&mut pool, alpha, params::subnet(state, netuid).fee_rate).tao
+}
+
+/// The RAO that one order for this alpha would bring now; `None` if the pool refuses it.
+pub fn of_one_order(state: &dyn StateRead, netuid: u16, alpha: Alpha) -> Option<u64> {
+    let pool = subnets::state_of(state, netuid)?.pool;
+    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, params::subnet(state, netuid).fee_rate);
+    sale.ok().map(|sale| sale.paid_out.units())
 }
 
 /// A subnet's share of the TAO that all subnets got in the last block.

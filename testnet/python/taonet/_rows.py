@@ -106,8 +106,8 @@ class Result:
 
     Three fields are in alpha: the rewards it has `earned`, the `alpha` it holds, and the `collateral` within that.
     The others are in TAO: what it `paid` for registrations and all its fees, what it `staked` and `sold`, and the stake
-    it `brought` from genesis or through transfers. `earned_worth` and `worth` are what selling `earned` or `alpha` in
-    one trade would yield now. `gain` is `worth + sold - paid - staked - brought`.
+    it `brought` from genesis or through transfers. `earned_worth` and `worth` are what selling `earned` or `alpha` all
+    at once would yield now. `gain` is `worth + sold - paid - staked - brought`.
     """
 
     name: str

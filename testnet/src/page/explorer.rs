@@ -203,9 +203,10 @@ impl Explorer<'_> {
         })
     }
 
-    /// A sentence about a call, with its raw arguments folded away behind it.
-    fn describe(&self, name: &str, arguments: &Value) -> Text {
-        let call = ReportedCall { name, arguments, to_account: &|address| self.to_account(address) };
+    /// A sentence about a call, with its raw arguments folded away behind it. `traded` is the amount that the call has
+    /// really traded, if that is known.
+    fn describe(&self, name: &str, arguments: &Value, traded: Option<u64>) -> Text {
+        let call = ReportedCall { name, arguments, traded, to_account: &|address| self.to_account(address) };
 
         let fields = arguments.as_object().into_iter().flatten();
         let lines = Vec::from_iter(fields.map(|(key, value)| format!("{key}: {value}")));

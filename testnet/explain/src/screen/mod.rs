@@ -400,15 +400,23 @@ pub fn price(price: &Price) -> String {
     }
 
     if !price.fixed {
-        let most = price.most.map_or_else(|| "nothing".into(), |most| format!("{} {give}", rounded(most)));
-        step!(page, " limits", "{most} can be traded before the price reaches {} τ", price.limit);
+        let limit = price.limit;
+        let up_to_limit = price.has_own_limit.then(|| match price.most.map(rounded) {
+            None => format!("nothing can be traded within the limit of {limit} τ"),
+            Some(most) if price.most_reaches_limit => {
+                format!("{most} {give} can be traded before the price reaches {limit} τ")
+            }
+            Some(most) => {
+                format!("one order with this limit trades at most {most} {give}, and ends short of {limit} τ")
+            }
+        });
+
         let largest = rounded(price.largest);
         let min_stake = rounded(price.min_stake);
-        step!(
-            page,
-            "",
+        let sizes = format!(
             "the maximum trade size is {largest} {give}; the minimum stake is {min_stake} τ plus the fee"
         );
+        page.lines(" limits", up_to_limit.into_iter().chain([sizes]));
     }
     page.finish()
 }
@@ -446,6 +454,11 @@ fn trade_steps(page: &mut Page, price: &Price, trade: &Trade, give: char, get: c
     step!(page, label, "{} τ for 1 α on average, fee included", price_of_whole(trade.average));
     if trade.left > 0 {
         let left = rounded(trade.left);
-        step!(page, " 9 left", "{left} {give} are not traded: the price reaches the limit first");
+        let cause = if price.most_reaches_limit {
+            "the price reaches the limit first"
+        } else {
+            "the pool stops an order that would pass a distant limit early"
+        };
+        step!(page, " 9 left", "{left} {give} are not traded: {cause}");
     }
 }

@@ -82,6 +82,24 @@ fn trade(trade: &StakeChange) -> String {
     format!("block {}: {} {what}", grouped(trade.block), trade.name)
 }
 
+/// The TAO that a coldkey has paid and got back, and the value of the stake that changed its owner without a payment.
+fn payments(held: &Position) -> String {
+    let stake = if held.netuid == ROOT { "stake" } else { "alpha" };
+    let sold_for = held.received.saturating_sub(held.gave_away);
+
+    let mut text = format!("{} τ", rounded(held.paid.saturating_sub(held.was_given)));
+    if sold_for > 0 {
+        text += &format!(", and got {} τ back", rounded(sold_for));
+    }
+    if held.was_given > 0 {
+        text += &format!(", and received {stake} worth {} τ", rounded(held.was_given));
+    }
+    if held.gave_away > 0 {
+        text += &format!(", and gave away {stake} worth {} τ", rounded(held.gave_away));
+    }
+    text
+}
+
 /// Adds the stake on one subnet. If the node has pruned old events, `known_from` is the oldest block whose events are
 /// still available.
 fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
@@ -92,13 +110,8 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         .map(|(name, alpha)| format!("{} with {name}", figures::stake(held.netuid, *alpha)));
     page.list_or(" holds", hotkeys, "nothing");
 
-    let back = if held.received > 0 {
-        format!(", and got {} τ back", rounded(held.received))
-    } else {
-        String::new()
-    };
     let since = known_from.map(|block| format!(" since block {}; older blocks are pruned", grouped(block)));
-    step!(page, " paid", "{} τ{back}{}", rounded(held.paid), since.unwrap_or_default());
+    step!(page, " paid", "{}{}", payments(held), since.unwrap_or_default());
     let older = if known_from.is_some() { ", plus any stake from pruned blocks" } else { "" };
 
     // Stake on root has no price, so its story is short.
@@ -122,7 +135,12 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         page.step("", &trade(change));
     }
 
-    step!(page, " if sold now", "{} τ, after price impact and the pool's fee", rounded(held.sale));
+    let how = match held.orders {
+        0 if !held.hotkeys.is_empty() => ": the pool pays nothing for this stake".to_owned(),
+        0 | 1 => ", after price impact and the pool's fee".to_owned(),
+        orders => format!(", in {orders} orders: the stake is too large for the pool to take in one"),
+    };
+    step!(page, " if sold now", "{} τ{how}", rounded(held.sale));
     let at_most = if known_from.is_some() { "at most " } else { "" };
     let has_percent = held.paid > held.gain.unsigned_abs() / 10 && known_from.is_none();
     let percent = if has_percent {
@@ -131,16 +149,21 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         String::new()
     };
     let gain = signed(held.gain);
-    step!(page, " result", "{at_most}{gain} τ{percent}, which is the sum of");
+    let sum = if held.from_price.is_some() { ", which is the sum of" } else { "" };
+    step!(page, " result", "{at_most}{gain} τ{percent}{sum}");
     let parts = [
         (held.from_rewards, format!("rewards{older}: {} α", signed(held.rewards_alpha))),
         (held.from_price, format!("the price, which is {} τ now", figures::price(held.price))),
         (held.from_destroyed, "burned and recycled alpha".to_owned()),
         (held.from_selling, "the sale itself, which lowers the price and pays a fee".to_owned()),
     ];
+    let parts = Vec::from_iter(parts.into_iter().filter_map(|(gain, cause)| Some((gain?, cause))));
     let width = parts.iter().map(|(gain, _)| signed(*gain).len()).max().unwrap_or(0);
     for (gain, cause) in parts.iter().filter(|(gain, _)| signed(*gain) != signed(0)) {
         step!(page, "", "{:>width$} τ from {cause}", signed(*gain));
+    }
+    if held.was_given > 0 || held.gave_away > 0 {
+        page.step("", "alpha that was received or given away counts at its value at that time");
     }
 
     if !held.trades.is_empty() {
@@ -340,17 +363,38 @@ pub fn halving(halving: &Halving) -> String {
     let row = |name: &str, value: &dyn Fn(&Emission) -> u64| {
         [name.into(), amount(value(now)), amount(value(after))]
     };
-    let rows = [
+    let unless_zero = |row: [String; 3]| (row[1..] != [amount(0), amount(0)]).then_some(row);
+
+    let mut rows = vec![
         row("τ minted", &|emission| emission.minted),
         row("τ added to pools as liquidity", &|emission| emission.tao_in),
         row("τ spent by the chain to buy alpha", &|emission| emission.spent),
+    ];
+    rows.extend(unless_zero(row("τ left in subnet accounts", &|emission| emission.refused)));
+    rows.extend(unless_zero(row("τ recycled", &|emission| emission.destroyed)));
+    rows.extend([
         row("α for miners", &|emission| alpha(emission, |subnet| subnet.set_aside.miners)),
         row("α for validators and stakers", &|emission| {
             alpha(emission, |subnet| subnet.set_aside.validators + subnet.set_aside.root)
         }),
         row("α for owners", &|emission| alpha(emission, |subnet| subnet.set_aside.owner)),
-    ];
+    ]);
+    rows.extend(unless_zero(row("α for root, but recycled", &|emission| {
+        alpha(emission, |subnet| subnet.set_aside.recycled)
+    })));
+    rows.extend(unless_zero(row("α that owners burn or recycle", &|emission| {
+        alpha(emission, SubnetEmission::removed_by_split)
+    })));
     page.table(INDENT, ["ALL SUBNETS", "NOW", "AFTER"], &rows);
+
+    if now.subnets.iter().any(|subnet| subnet.set_aside.recycled > 0) && !now.root_sells {
+        let sum = price_of_whole(now.price_sum);
+        step!(
+            page,
+            " root",
+            "the moving prices sum to {sum}, not above 1, so root's alpha is recycled either way"
+        );
+    }
 
     page.step(
         " result",

@@ -66,7 +66,7 @@ impl Sellers {
             let free = stake.saturating_sub(held).min(locks::available(state, netuid, &coldkey, height));
             let amount = free.min(Alpha::new(*unsold));
 
-            if worth::if_sold(state, netuid, amount.units()) >= LOT {
+            if worth::of_one_order(state, netuid, amount).is_some_and(|tao| tao >= LOT) {
                 *unsold -= amount.units();
                 sales.push((coldkey, Call::RemoveStake { hotkey, netuid, amount }));
             }

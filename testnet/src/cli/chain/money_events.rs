@@ -46,6 +46,8 @@ macro_rules! money_events {
 money_events! {
     StakeAdded { netuid: u16, tao_in: Tao, alpha_out: Alpha }
     StakeRemoved { netuid: u16, alpha_in: Alpha, fee: Alpha, tao_out: Tao }
+    AlphaBurned { amount: Alpha }
+    AlphaRecycled { amount: Alpha }
     CollateralLocked { locked: Alpha }
     RootClaimed { tao: Tao, alpha: Alpha }
     BasketClaimed { tao: Tao }

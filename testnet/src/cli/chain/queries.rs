@@ -160,7 +160,7 @@ fn about_subnets() -> Vec<ChainCommand> {
             .reading_history()
             .without_block(),
         stream("history", history::show)
-            .about("Show a subnet's or neuron's history, with one row per epoch, as a table or as CSV")
+            .about("Show the history of a neuron, a subnet or all subnets, with one row per epoch")
             .also("history, subnets history")
             .reading_history(),
         query_part("alpha-price", screens::price, price_json, subnet)
@@ -238,6 +238,9 @@ async fn account_with_note(session: &Session, of: Account) -> Result<(proto::Acc
         let note = MarketNote::read(&session.client).await?;
         for (index, stake) in account.stakes.iter().enumerate() {
             json["stakes"][index]["note"] = note.about(stake.netuid).into();
+            json["stakes"][index]["proceeds"] = screens::proceeds(stake).into();
+            // The value at the current price saturates.
+            json["stakes"][index]["worth"] = (stake.worth < u64::MAX).then_some(stake.worth).into();
         }
     }
 

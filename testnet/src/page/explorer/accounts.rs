@@ -8,15 +8,17 @@
 use super::{
     Explorer,
     blocks::result,
+    found,
+    sentences::{is_trade, traded},
     to_block, to_neuron, to_subnet, to_transaction,
     view::{Section, Text, View, Why, link, text},
 };
 use crate::cli::{
-    chain::market_note::MarketNote,
+    chain::{market_note::MarketNote, screens},
     output::{figures, grouped, rounded},
 };
 use taonet_api::ApiError;
-use taonet_chain::AccountId;
+use taonet_chain::{AccountId, Hash};
 use taonet_orchestrator::observe::calls::{Calls, Row, Wanted};
 
 /// The number of calls in one view.
@@ -38,10 +40,16 @@ impl Explorer<'_> {
         let columns = &["Subnet", "Hotkey", "Stake", "Value if sold now"];
         let mut stakes = self.table(&path, "Stakes", columns, &account.stakes, |stake| {
             let size = text(figures::stake(stake.netuid, stake.alpha));
-            let proceeds = text(format!("{} τ", rounded(stake.proceeds)));
+            let proceeds = match screens::proceeds(stake) {
+                Some(tao) => text(format!("{} τ", rounded(tao))),
+                None => text(screens::NO_QUOTE),
+            };
             vec![to_subnet(stake.netuid), self.to_account(&stake.hotkey), size, proceeds]
         });
 
+        if account.stakes.iter().any(|stake| screens::proceeds(stake).is_none()) {
+            stakes.footer = stakes.footer + " " + screens::WHY_NO_QUOTE;
+        }
         let note = MarketNote::read(self.client).await?;
         if let Some(note) = account.stakes.iter().find_map(|stake| note.about(stake.netuid)) {
             stakes.footer = stakes.footer + " " + note;
@@ -121,8 +129,17 @@ impl Explorer<'_> {
         let balance_note = self.balance_before(row.block, &row.account, error_in_block).await?;
         let result = result(&row.call, &row.fate(), row.error.as_ref(), &balance_note, command);
 
-        let description = self.describe(&row.call, &row.arguments);
+        let description = self.describe(&row.call, &row.arguments, self.traded_by(row).await?);
         Ok(vec![block, self.to_account(&row.account), call, description, result])
+    }
+
+    /// The amount that a call has really traded. The events of a batch do not say which of its calls emitted them.
+    async fn traded_by(&self, row: &Row) -> Result<Option<u64>, ApiError> {
+        let is_known = row.is_in_block() && row.error.is_none() && row.within.is_empty();
+        let Some(id) = Hash::from_hex(&row.transaction).filter(|_| is_known && is_trade(&row.call)) else {
+            return Ok(None);
+        };
+        Ok(found(self.client.transaction(&id).await)?.and_then(|transaction| traded(&transaction)))
     }
 }
 

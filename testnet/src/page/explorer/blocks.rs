@@ -5,7 +5,9 @@
 //! `Section::fields` leaves out a label whose value is `None`. `accounts.rs` shares `result` and `balance_before`.
 
 use super::{
-    Explorer, found, to_block, to_subnet, to_transaction,
+    Explorer, found,
+    sentences::traded,
+    to_block, to_subnet, to_transaction,
     view::{Section, Text, View, Why, link, text},
 };
 use crate::cli::{
@@ -151,7 +153,7 @@ impl Explorer<'_> {
                 id,
                 self.to_account(&transaction.signer),
                 text(&transaction.call),
-                self.describe(&transaction.call, &arguments_of(transaction)),
+                self.describe(&transaction.call, &arguments_of(transaction), traded(transaction)),
                 result_of(transaction, ""),
             ]
         });
@@ -176,7 +178,7 @@ impl Explorer<'_> {
             ("Block", Some(to_block(transaction.height))),
             ("Signer", Some(self.to_account(&transaction.signer))),
             ("Subnet", arguments["netuid"].as_u64().map(to_subnet)),
-            ("Description", Some(self.describe(&transaction.call, &arguments))),
+            ("Description", Some(self.describe(&transaction.call, &arguments, traded(&transaction)))),
             ("Fee", Some(text(format!("{} τ", exact(transaction.fee))))),
             ("Hash", Some(text(&transaction.id))),
         ]);

@@ -4,6 +4,7 @@
 //! templates. If a call has several, the first one whose arguments are all present is used. In a template:
 //!
 //! - `{amount}` is an argument, by its key in the node's JSON. The key also decides how the value is formatted.
+//! - `{traded}` is for an `amount` that is only a limit. It gives what was really traded, or else "up to" the limit.
 //! - `{voucher/total}` is a field of an argument.
 //! - `{aye?for|against}` chooses between two texts by a boolean argument.
 
@@ -12,7 +13,10 @@ use super::{
     view::{Text, link, text},
 };
 use crate::cli::{
-    chain::screens,
+    chain::{
+        money_events::{AlphaBurned, AlphaRecycled, StakeAdded, StakeRemoved, sum},
+        screens,
+    },
     output::{figures, printable, rounded, shorten},
 };
 use serde_json::Value;
@@ -20,6 +24,7 @@ use std::{
     cmp::Reverse,
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
 };
+use taonet_api::proto;
 use taonet_chain::{AccountId, ethereum::Address};
 
 const TEMPLATES: &str = include_str!("sentences.txt");
@@ -34,6 +39,8 @@ const WEI_PER_RAO: u128 = 1_000_000_000;
 pub(super) struct ReportedCall<'a> {
     pub(super) name: &'a str,
     pub(super) arguments: &'a Value,
+    /// The result of [`traded`], if the call's events are known.
+    pub(super) traded: Option<u64>,
     /// Turns an address into a link that shows the account's name.
     pub(super) to_account: &'a dyn Fn(&str) -> Text,
 }
@@ -41,9 +48,7 @@ pub(super) struct ReportedCall<'a> {
 impl ReportedCall<'_> {
     /// The sentence, or just the call's name if no template fits its arguments.
     pub(super) fn sentence(&self) -> Text {
-        let mut templates =
-            TEMPLATES.lines().filter_map(|line| line.strip_prefix(self.name)?.strip_prefix(": "));
-        templates.find_map(|template| self.fill(template)).unwrap_or_else(|| text(self.name))
+        templates(self.name).find_map(|template| self.fill(template)).unwrap_or_else(|| text(self.name))
     }
 
     fn fill(&self, template: &str) -> Option<Text> {
@@ -60,6 +65,13 @@ impl ReportedCall<'_> {
         if let Some((key, choices)) = path.split_once('?') {
             let (yes, no) = choices.split_once('|')?;
             return Some(text(if self.arguments[key].as_bool()? { yes } else { no }));
+        }
+
+        if path == "traded" {
+            return Some(match self.traded {
+                Some(units) => self.number("amount", units),
+                None => text("up to ") + self.placeholder("amount")?,
+            });
         }
 
         let value = self.arguments.pointer(&format!("/{path}"))?;
@@ -97,7 +109,10 @@ impl ReportedCall<'_> {
     /// Describes a call inside this one, from an object with the keys `call` and `arguments`.
     fn inner_call(&self, inner: &Value) -> Option<Text> {
         let name = inner["call"].as_str()?;
-        Some(ReportedCall { name, arguments: &inner["arguments"], to_account: self.to_account }.sentence())
+        Some(
+            ReportedCall { name, arguments: &inner["arguments"], traded: None, to_account: self.to_account }
+                .sentence(),
+        )
     }
 
     /// A child hotkey, from a pair of its share of the stake and its address.
@@ -122,6 +137,27 @@ impl ReportedCall<'_> {
             None => text(number),
         }
     }
+}
+
+/// Whether the sentence of a call says how much it has traded.
+pub(super) fn is_trade(call: &str) -> bool {
+    templates(call).any(|template| template.contains("{traded}"))
+}
+
+/// The amount that a trade has really used, in the unit of its argument `amount`. `None` if it has traded nothing.
+pub(super) fn traded(transaction: &proto::ExecutedTransaction) -> Option<u64> {
+    let events = &transaction.events;
+    let units = match transaction.call.as_str() {
+        "add_stake_limit" => sum(events, |purchase: StakeAdded| purchase.tao_in.units()),
+        "burn_alpha" => sum(events, |burned: AlphaBurned| burned.amount.units()),
+        "recycle_alpha" => sum(events, |recycled: AlphaRecycled| recycled.amount.units()),
+        _ => sum(events, |sale: StakeRemoved| sale.alpha_in.saturating_add(sale.fee).units()),
+    };
+    units.ok().filter(|units| *units > 0)
+}
+
+fn templates(call: &str) -> impl Iterator<Item = &'static str> {
+    TEMPLATES.lines().filter_map(move |line| line.strip_prefix(call)?.strip_prefix(": "))
 }
 
 fn subnet(netuid: &Value) -> Option<Text> {
@@ -184,7 +220,8 @@ mod tests {
 
     /// The sentence as plain text. Every account is called ann.
     fn sentence(name: &str, arguments: &Value) -> String {
-        let spans = json!(ReportedCall { name, arguments, to_account: &|_| text("ann") }.sentence());
+        let spans =
+            json!(ReportedCall { name, arguments, traded: None, to_account: &|_| text("ann") }.sentence());
         let texts = spans.as_array().into_iter().flatten().filter_map(|span| span["text"].as_str());
         String::from_iter(texts).replace('\u{a0}', " ")
     }
@@ -207,8 +244,8 @@ mod tests {
         let vote = json!({ "call": "vote", "arguments": { "proposal": 2, "aye": false } });
 
         for (name, arguments, expected) in [
-            ("remove_stake", unstake(1), "Unstake 1.2345 α from ann on subnet 1"),
-            ("remove_stake", unstake(0), "Unstake 1.2345 τ from ann on root"),
+            ("remove_stake", unstake(1), "Unstake up to 1.2345 α from ann on subnet 1"),
+            ("remove_stake", unstake(0), "Unstake up to 1.2345 τ from ann on root"),
             ("transfer", json!({ "to": ann, "amount": 500 }), "Send 0.0000005 τ to ann"),
             ("serve_axon", axon(json!(2_130_706_433), 4), "Serve an axon at 127.0.0.1:80 on subnet 1"),
             ("serve_axon", axon(json!(1), 6), "Serve an axon at [::1]:80 on subnet 1"),

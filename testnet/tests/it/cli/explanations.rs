@@ -15,6 +15,7 @@ mod plain;
 mod quiet;
 mod remarks;
 mod shortfalls;
+mod true_figures;
 
 use crate::support::home::{Home, TAONET, number};
 use serde_json::Value;

@@ -53,12 +53,30 @@ fn stakes(account: &proto::Account, names: &Names) -> String {
         return "no stake\n".into();
     }
 
-    Table::new(&account.stakes)
+    let table = Table::new(&account.stakes)
         .number("NETUID", |stake| stake.netuid)
         .address("HOTKEY", names, |stake| &stake.hotkey)
         .number("STAKE", |stake| figures::stake(stake.netuid, stake.alpha))
-        .number("IF SOLD NOW(τ)", |stake| rounded(stake.proceeds))
-        .to_string()
+        .number("IF SOLD NOW(τ)", |stake| proceeds(stake).map_or_else(|| NO_QUOTE.to_owned(), rounded))
+        .to_string();
+
+    if account.stakes.iter().all(|stake| proceeds(stake).is_some()) {
+        return table;
+    }
+    let command = pastable(format!("taonet explain stake {}", names.of(&account.account)));
+    table + &legend(format!("{WHY_NO_QUOTE}\nTo see what it is worth: {command}\n"))
+}
+
+/// What stands in place of the proceeds of a sale that the pool refuses, and the explanation for it.
+pub(crate) const NO_QUOTE: &str = "no quote";
+pub(crate) const WHY_NO_QUOTE: &str = "The pool does not take a stake with no quote in one order.";
+
+/// A stake that is worth at most this many RAO may really sell for nothing, because the pool rounds down.
+const DUST: u64 = 1_000;
+
+/// The RAO that one order for the whole stake would bring; `None` if the pool refuses it, which a node reports as 0.
+pub(crate) fn proceeds(stake: &proto::Stake) -> Option<u64> {
+    (stake.proceeds > 0 || stake.worth <= DUST).then_some(stake.proceeds)
 }
 
 /// The coldkeys that stake with a hotkey.

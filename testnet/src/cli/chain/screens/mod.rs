@@ -10,7 +10,10 @@ mod governance;
 mod parameters;
 mod subnets;
 
-pub(crate) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakers, stakes_of};
+pub(crate) use accounts::{
+    NO_QUOTE, WHY_NO_QUOTE, account, claimable, claims, coldkey, commits, hotkey, locks, proceeds, stakers,
+    stakes_of,
+};
 pub(crate) use events::{add_hotkeys, argument_unit, event, fields, is_empty_claim, sentence, unit};
 pub(crate) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
 pub(crate) use parameters::{parameter_range, parameter_value, parameters};
