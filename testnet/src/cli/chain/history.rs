@@ -7,8 +7,10 @@
 //! 3. JSON output gives amounts in base units. CSV output gives them in TAO and alpha, without rounding.
 //! 4. Both also say how much alpha became stake (`received`), and how much of `mined` did not (`withheld`).
 //!
-//! [`reader`] fetches the epochs. The names of a `Row` are the JSON keys and the CSV titles.
+//! [`reader`] fetches the epochs. The names of a `Row` are the JSON keys and the CSV titles. `all_subnets` has the
+//! rows of `--all`.
 
+mod all_subnets;
 pub(crate) mod reader;
 
 use super::{market_note::MarketNote, screens, session::Session};
@@ -39,6 +41,9 @@ pub(crate) struct History {
     /// The subnet [default: the neuron's subnet, or the forked subnet, or the first one]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
+    /// Show the price and the TAO per block of all subnets, at the epochs of one
+    #[arg(long, conflicts_with = "neuron")]
+    all: bool,
     /// The number of epochs to show [default: 20]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     epochs: Option<u32>,
@@ -97,30 +102,22 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     }
 
     let now = client.subnet(netuid).await?;
-    let count = wanted.epochs.unwrap_or(USUAL_EPOCHS) as usize;
-    let Series { rows, lost } = read(session, now.clone(), hotkey, count).await?;
-    let hotkey = hotkey.map(|hotkey| hotkey.to_string());
-
-    if let Some(block) = lost {
-        // A node that has caught up from a snapshot may lack even the last epoch.
-        if block == now.last_epoch_block {
-            let remedy =
-                "This node only has more recent blocks. Query another node, or wait for the next epoch.";
-            return Err(ApiError::not_found(format!("the epoch at block {block} is no longer kept"), remedy));
-        }
-        if wanted.epochs.is_some() && block > reader::genesis_height(client).await? {
-            return Err(reader::epochs_not_kept(block, rows.len()));
-        }
-        session.output.note(format!(
-            "history is only available after block {block}; `taonet up --archive` keeps all epochs"
-        ));
+    if wanted.all {
+        return all_subnets::show(session, &wanted, &now).await;
     }
+
+    let series = read(session, &wanted, &now, move |client, blocks| {
+        let mut rows = Vec::new();
+        let lost = reader::for_each_epoch(client, netuid, blocks, |epoch| rows.extend(row(epoch, hotkey)))?;
+        Ok(Series { rows, lost })
+    });
+    let Series { rows, lost } = series.await?;
+    let hotkey = hotkey.map(|hotkey| hotkey.to_string());
 
     if rows.is_empty() {
         let with =
             hotkey.map(|hotkey| format!(" that includes {}", session.names.of(&hotkey))).unwrap_or_default();
-        let hint = next_epoch_hint(client, &now).await;
-        return Err(ApiError::not_found(format!("subnet {netuid} has not run an epoch{with} yet"), &hint));
+        return Err(no_epoch_yet(client, &now, &with).await);
     }
 
     let of = hotkey.as_ref().map(|hotkey| format!("{} on ", session.names.of(hotkey))).unwrap_or_default();
@@ -162,39 +159,57 @@ pub(super) async fn next_epoch_hint(client: &Client, subnet: &proto::Subnet) -> 
     }
 }
 
-struct Series {
+/// The error for a history without rows. `with` says which epochs would count.
+async fn no_epoch_yet(client: &Client, subnet: &proto::Subnet, with: &str) -> ApiError {
+    let sentence = format!("subnet {} has not run an epoch{with} yet", subnet.netuid);
+    ApiError::not_found(sentence, &next_epoch_hint(client, subnet).await)
+}
+
+struct Series<R> {
     /// The oldest row comes first.
-    rows: Vec<Row>,
+    rows: Vec<R>,
     /// The block of the newest wanted epoch that the node no longer has.
     lost: Option<u64>,
 }
 
-/// Reads the rows of a subnet's last `count` epochs.
-async fn read(
+/// Calls `read_rows` with the blocks of a subnet's last epochs, and reports the epochs that the node no longer has.
+async fn read<R: Send + 'static>(
     session: &Session,
-    subnet: proto::Subnet,
-    hotkey: Option<AccountId>,
-    count: usize,
-) -> Result<Series, ApiError> {
+    wanted: &History,
+    subnet: &proto::Subnet,
+    read_rows: impl FnOnce(&BlockingClient, &[u64]) -> Result<Series<R>, ApiError> + Send + 'static,
+) -> Result<Series<R>, ApiError> {
     let address = session.client.address().to_owned();
     let access = session.names.global().access.clone();
+    let count = wanted.epochs.unwrap_or(USUAL_EPOCHS) as usize;
+    let last_epoch_block = subnet.last_epoch_block;
+    let subnet = subnet.clone();
 
     // The reader is synchronous, so it gets its own thread and connection.
     let (sender, series) = tokio::sync::oneshot::channel();
     let read = move || {
         let client = BlockingClient::connect(&address, &access)?;
-        let blocks = reader::epoch_blocks(&client, &subnet, count)?;
-
-        let mut rows = Vec::new();
-        let lost = reader::for_each_epoch(&client, subnet.netuid as u16, &blocks, |epoch| {
-            rows.extend(row(epoch, hotkey));
-        })?;
-        Ok(Series { rows, lost })
+        read_rows(&client, &reader::epoch_blocks(&client, &subnet, count)?)
     };
     // Unlike a blocking task, a thread does not delay the exit after Ctrl-C.
     std::thread::spawn(move || drop(sender.send(read())));
+    let series = series.await.map_err(|_| ApiError::stopping())??;
 
-    series.await.map_err(|_| ApiError::stopping())?
+    if let Some(block) = series.lost {
+        // A node that has caught up from a snapshot may lack even the last epoch.
+        if block == last_epoch_block {
+            let remedy =
+                "This node only has more recent blocks. Query another node, or wait for the next epoch.";
+            return Err(ApiError::not_found(format!("the epoch at block {block} is no longer kept"), remedy));
+        }
+        if wanted.epochs.is_some() && block > reader::genesis_height(&session.client).await? {
+            return Err(reader::epochs_not_kept(block, series.rows.len()));
+        }
+        session.output.note(format!(
+            "history is only available after block {block}; `taonet up --archive` keeps all epochs"
+        ));
+    }
+    Ok(series)
 }
 
 /// The row of an epoch, for one hotkey or for the whole subnet. There is none if the hotkey was not registered yet.

@@ -6,6 +6,7 @@ mod causes;
 mod dissolutions;
 mod figures;
 mod forecasts;
+mod history;
 mod learners;
 mod market_note;
 mod mistakes;
