@@ -315,6 +315,23 @@ def supply() -> Figure:
     return plot
 
 
+def selling() -> Figure:
+    with network("staking"):
+        before_exercise = page("staking").split("## Exercise")[0]
+        for command in re.findall(r"^taonet ((?:weights|stake|dev) .*)", before_exercise, re.MULTILINE):
+            run(command)
+        rows = ask("history --all")["epochs"]
+    plot = Plot("A sale moves TAO to the others", x="block", xs=range(0, 901, 150), y="TAO per block", ys=[0, 0.3, 0.6])
+    for block, event, anchor in ((250, "Ann sells", "middle"), (550, "halving", "middle"), (650, "Ben sells", "start")):
+        plot.line([(block, 0), (block, 0.6)], "grey", 1, "4")
+        plot.text((block, 0.6), event, "grey", anchor, (0, -10))
+    for index, (colour, dashes) in enumerate((("orange", "none"), ("ink", "6 3"), ("blue", "none"))):
+        points = [(row["block"], row["subnets"][index]["tao_per_block"] / UNIT) for row in rows]
+        plot.line(points, colour, dashes=dashes)
+        plot.text(points[8], rows[8]["subnets"][index]["name"], colour, shift=(0, -12))
+    return plot
+
+
 def cabal() -> Figure:
     result = ask(commands("gaming", "lab")[0])
     title = "Half of the stake is a cliff"
@@ -343,7 +360,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         os.environ["TAONET_HOME"] = folder
         os.chdir(folder)
-        for draw in (overview, agreement, clipping, emission, pool, supply, cabal):
+        for draw in (overview, agreement, clipping, emission, pool, supply, selling, cabal):
             file, svg = BOOK / f"figures/{draw.__name__}.svg", draw().svg().encode()
             if not only_checks:
                 file.parent.mkdir(exist_ok=True)

@@ -407,7 +407,7 @@ fn the_lesson_of_five_minutes_has_its_numbers() {
     Reader::exact().reads("docs/book/introduction.md");
 }
 
-/// The network of lesson 1 still runs. Lesson 6 kills nodes and starts two networks, and lesson 2 names its subnets.
+/// The network of lesson 1 still runs. Lesson 7 kills nodes and starts two networks, and lesson 2 names its subnets.
 #[test]
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_the_lessons_work_beside_a_forgotten_network() {
@@ -460,6 +460,11 @@ fn the_lesson_on_pools_has_its_numbers() {
 #[test]
 fn the_lesson_on_supply_has_its_numbers() {
     Reader::exact().reads("docs/book/lesson-supply.md");
+}
+
+#[test]
+fn the_lesson_on_staking_has_its_numbers() {
+    Reader::exact().reads("docs/book/lesson-staking.md");
 }
 
 #[test]
