@@ -50,7 +50,7 @@ function yuma() {
       ? ` Neither side has ${inputs.kappa.value}\u00a0% of the stake, so a miner is paid only if both give it weight.`
       : '';
 
-    // As lesson 4 shows, a cabal that earns more than its share of the stake has not lost.
+    // As lesson 5 shows, a cabal that earns more than its share of the stake has not lost.
     const { wins } = cabal;
     const isEven = percent(cabal.pay) === percent(cabal.stake);
     const grows = !wins && !isEven && cabal.pay > cabal.stake;

@@ -190,7 +190,7 @@ describe('the Blocks view', () => {
     await context.close();
   });
 
-  it('says what lesson 6 quotes', async () => {
+  it('says what lesson 7 quotes', async () => {
     const lesson = fs.readFileSync('docs/book/lesson-blocks.md', 'utf8');
     const quotes = [...lesson.matchAll(/^ *> (.*)$/gm)].map(([, quote]) => new RegExp(`^${quote}$`));
     assert.ok(quotes.length > 0);

@@ -133,14 +133,14 @@ describe('the playground', () => {
     }
   });
 
-  it('says that a small cabal grows if the honest validators are careless, as lesson 4 does', async () => {
+  it('says that a small cabal grows if the honest validators are careless, as lesson 5 does', async () => {
     await open('yuma?ann.good=60&ann.fair=0&ann.pal=40&ben.good=60&ben.fair=0&ben.pal=40');
     await shows('#verdict', 'The cabal grows');
     const [stake, rewards] = await shown('#verdict');
     assert.ok(stake < rewards && rewards < 50);
   });
 
-  it('agrees with the lab and with lesson 4 about careless validators', async () => {
+  it('agrees with the lab and with lesson 5 about careless validators', async () => {
     const lesson = fs.readFileSync(`${__dirname}/../../../docs/book/lesson-gaming.md`, 'utf8');
     const { question, maps: [{ kept }] } = taonet('lab consensus-map --kappa 0.5 --cabal 40 --validators 2 --trials 1');
     const honest = kept[question.agreements.indexOf(60)][0] / 10_000;
@@ -170,7 +170,7 @@ describe('the playground', () => {
     await shows('#verdict', '10.00 % of the stake');
   });
 
-  it('agrees with the exercise of lesson 4 about a kappa of 70 %', async () => {
+  it('agrees with the exercise of lesson 5 about a kappa of 70 %', async () => {
     await open('yuma');
     for (const summary of await page.locator('summary:visible').all()) await summary.click();
     await type('Kappa', '70');
