@@ -84,6 +84,13 @@ const MAX_BATCH: usize = 384;
 pub(crate) enum Request {
     /// Adds a transaction to the mempool.
     Submit { transaction: Box<Transaction>, reply: oneshot::Sender<Result<(), taonet_consensus::Error>> },
+    /// The same for a transaction whose nonce was read on `nonce_branch`. On another branch, it cannot wait for earlier
+    /// nonces.
+    SubmitExtrinsic {
+        transaction: Box<Transaction>,
+        nonce_branch: u32,
+        reply: oneshot::Sender<Result<(), taonet_consensus::Error>>,
+    },
     /// The same for a transaction whose signature is checked already.
     SubmitVerified {
         transaction: Box<VerifiedTransaction>,
@@ -392,6 +399,12 @@ impl Driver {
         match request {
             Request::Submit { transaction, reply } => {
                 self.step(Incoming::Submitted(*transaction), Origin::Client(reply)).await?;
+            }
+            Request::SubmitExtrinsic { transaction, nonce_branch, reply } => {
+                match self.check_nonce(&transaction, nonce_branch) {
+                    Ok(()) => self.step(Incoming::Submitted(*transaction), Origin::Client(reply)).await?,
+                    Err(error) => drop(reply.send(Err(error))),
+                }
             }
             Request::SubmitVerified { transaction, reply } => {
                 self.step(Incoming::Verified(*transaction), Origin::Client(reply)).await?;

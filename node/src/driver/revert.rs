@@ -15,7 +15,7 @@ use crate::{
     store::{Difference, Revert},
 };
 use taonet_api::api_error::{ApiError, ErrorName};
-use taonet_chain::{BlockId, Code, Genesis, Transaction};
+use taonet_chain::{BlockId, Code, Genesis, InvalidTransaction, Transaction};
 use taonet_consensus::{Incoming, Outgoing, Store, Surroundings};
 use taonet_p2p::{Command, Event};
 use tokio::sync::oneshot;
@@ -109,6 +109,23 @@ impl Driver {
 
         let waiting = self.replica.mempool().transactions().cloned().collect();
         self.prepare(difference, branch, waiting, reply);
+    }
+
+    /// Refuses a transaction that would wait for earlier nonces, if its own was read on another branch.
+    pub(super) fn check_nonce(
+        &self,
+        transaction: &Transaction,
+        nonce_branch: u32,
+    ) -> Result<(), taonet_consensus::Error> {
+        if nonce_branch == self.config.network.branch {
+            return Ok(());
+        }
+
+        let next = self.replica.mempool().next_nonce(self.replica.store(), &transaction.body.signer);
+        if transaction.body.nonce > next {
+            return Err(taonet_consensus::Error::Invalid(InvalidTransaction::NonceAhead(next)));
+        }
+        Ok(())
     }
 
     /// Whether the computer's clock was set back, and the last block agrees with it instead of with the node's clock.

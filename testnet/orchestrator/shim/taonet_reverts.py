@@ -81,7 +81,7 @@ PATCHES: Patches = {
     "bittensor.core.subtensor": [methods("Subtensor", "get_block_hash", OF_SUBTENSOR)],
     "bittensor.core.async_subtensor": [methods("AsyncSubtensor", "get_block_hash", OF_SUBTENSOR)],
     # SDK 11.
-    "bittensor._transport.extrinsics": [methods("NonceCache", "next_for pin", clearing("_nonces.clear"))],
+    "bittensor._transport.extrinsics": [methods("NonceCache", "next_for reserve pin", clearing("_nonces.clear"))],
     "bittensor._transport.interface": [
         methods("SubstrateConnection", "get_block_hash", clearing("_block_hash_by_number._data.clear")),
     ],

@@ -3,6 +3,7 @@
 import asyncio
 import subprocess
 import sys
+import time
 from importlib import import_module
 from importlib.metadata import version
 from pathlib import Path
@@ -59,6 +60,34 @@ def test_a_blocking_client(net):
             net.run("dev", "revert", "start")
 
 
+def test_a_revert_between_the_nonce_and_the_submission_stalls_no_validator(tmp_path):
+    hold, held = tmp_path / "hold", tmp_path / "held"
+    program = Path(__file__).with_name("neurons") / "held_validator.py"
+    judge = {"name": "judge", "stake": "1000", "command": f"{sys.executable} {program} {tmp_path}", "sdk": True}
+    params = {"commit_reveal_enabled": False, "weights_set_rate_limit": 0}
+    subnet = {"name": "any", "params": params, "miners": MINERS, "validators": [judge]}
+
+    with package.Taonet() as taonet:
+        net = taonet.up(PINNED | {"network": {"authorities": 1}, "subnet": [subnet]})
+        net.checkpoint("start")
+        net.epochs(2)
+        epoch = net.height
+        net.until(lambda: net["judge"].last_update >= epoch)
+
+        # After the next epoch, the validator reads its nonce and then waits.
+        hold.touch()
+        net.epochs(1)
+        deadline = time.monotonic() + 120
+        while not held.exists():
+            assert time.monotonic() < deadline, "the validator has not read its nonce"
+            time.sleep(0.05)
+
+        net.revert("start")
+        hold.unlink()
+        net.epochs(2)
+        assert net["ben"].incentive > net["ann"].incentive > 0
+
+
 if IS_11:
 
     def test_the_generated_validator(tmp_path):
@@ -68,10 +97,6 @@ if IS_11:
             net = taonet.up("subnet.toml", env={"PATH": PATH})
             net.checkpoint("start")
             net.epochs(2)
-
-            # A client whose transaction is on its way during a revert waits for the next block, which waits for it.
-            epoch = net.height
-            net.until(lambda: net["judge"].last_update >= epoch)
             net.revert("start")
             net.epochs(3)
             assert net["smart"].incentive > net["lazy"].incentive

@@ -4,6 +4,7 @@
 //! 1. A watched extrinsic is reported as `ready` at once, or as `future` while an earlier nonce is missing. Then it is
 //!    `inBlock`. If it leaves the mempool instead, it is `usurped` by another with its nonce, `invalid` or `dropped`.
 //! 2. A duplicate is not an error, because SDK 10 sends an extrinsic again after it reconnects.
+//! 3. An extrinsic is refused instead of being `future` if its nonce is from before a revert (`nonces.rs`).
 //!
 //! `methods.rs` and `subscriptions.rs` call `Endpoint::submit`. It decodes the bytes (`transaction`) and hands the
 //! result to the driver (`add`). For a watched extrinsic, the subscription then calls `follow` at once and after new
@@ -22,7 +23,7 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use taonet_api::api_error::{ApiError, ErrorName};
 use taonet_chain::{
-    AccountId, Extrinsic, Hash, Transaction,
+    AccountId, Extrinsic, Hash, InvalidTransaction, Transaction,
     admit::admit,
     extrinsic::{self, Edition, Form, blake2_256, codec::Encode},
     hooks,
@@ -154,11 +155,21 @@ impl Endpoint {
         }
 
         let submitted = Box::new(transaction.clone());
-        match self.context.ask(|reply| Request::Submit { transaction: submitted, reply }).await? {
+        let nonce_branch = self.nonces.branch_of(&transaction.body.signer);
+        let request = |reply| Request::SubmitExtrinsic { transaction: submitted, nonce_branch, reply };
+
+        match self.context.ask(request).await? {
             Ok(()) | Err(taonet_consensus::Error::Known) => Ok(()),
             Err(error) if self.is_executed(transaction).await? => {
                 tracing::debug!("a client resent an extrinsic that was already executed: {error}");
                 Ok(())
+            }
+            // The client has made no mistake, so this is not among its refusals. The read above has waited for a revert
+            // to end, so the branch is up to date.
+            Err(taonet_consensus::Error::Invalid(InvalidTransaction::NonceAhead(_)))
+                if nonce_branch != self.context.network().branch =>
+            {
+                Err(refused(&ApiError::reverted()))
             }
             Err(error) => {
                 let mut error = ApiError::from(error);

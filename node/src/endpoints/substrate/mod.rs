@@ -24,6 +24,7 @@ mod faults;
 mod finality;
 mod listings;
 mod methods;
+mod nonces;
 mod pace;
 mod params;
 mod parents;
@@ -95,6 +96,8 @@ pub(crate) struct Endpoint {
     neuron: Option<Arc<NeuronLink>>,
     /// Whether the neuron uses the path `/archive`, where no fault discards old states.
     is_archive: bool,
+    /// The nonces that the client of this connection has read.
+    nonces: Arc<nonces::NonceReads>,
 }
 
 impl Endpoint {
@@ -116,6 +119,7 @@ impl Endpoint {
             parents: Arc::default(),
             neuron: None,
             is_archive: false,
+            nonces: Arc::default(),
         }
     }
 }

@@ -14,7 +14,7 @@
 //! On a development network, a neuron can have a port of its own. It is served by a copy of the `Endpoint` with
 //! `neuron` set, which applies that neuron's injected faults. At all other ports, `Endpoint::admit` always succeeds.
 
-use super::{Endpoint, finality, session::Session};
+use super::{Endpoint, finality, nonces::NonceReads, session::Session};
 use crate::{
     endpoints::json_rpc::{self, RpcError},
     operations::neuron_links::Port,
@@ -88,10 +88,10 @@ fn router(endpoint: Arc<Endpoint>, guard: rpc::Guard) -> Router {
 
 /// Answers one HTTP request.
 pub(super) async fn handle(mut session: Session, guard: rpc::Guard, request: Request) -> Response {
-    // `make_mut` copies the shared endpoint, so the flag applies only to this request or its WebSocket.
-    if request.uri().path() == "/archive" {
-        Arc::make_mut(&mut session.endpoint).is_archive = true;
-    }
+    // `make_mut` copies the shared endpoint, so the changes apply only to this request or its WebSocket.
+    let endpoint = Arc::make_mut(&mut session.endpoint);
+    endpoint.is_archive = request.uri().path() == "/archive";
+    endpoint.nonces = Arc::new(NonceReads::new(endpoint.context.network().branch));
 
     let is_upgrade = request
         .headers()
