@@ -32,7 +32,7 @@ pub(crate) use filters::{Filter, Filters};
 
 use crate::{
     driver::Request,
-    endpoints::json_rpc::{Answer, RpcError, hex_text, parse, response},
+    endpoints::json_rpc::{Answer, RpcError, development_hint, hex_text, parse, response},
     rpc::{AddressQueues, Context, MAX_ANSWER_BYTES, Shared, StateReader, state_at},
     store::View,
 };
@@ -203,7 +203,12 @@ impl Endpoint {
             _ => {
                 // When ethers sees these words, it does without the method.
                 let method = String::from_iter(method.chars().take(64));
-                Err(RpcError::new(-32601, format!("the method {method} does not exist/is not available")))
+                let error =
+                    RpcError::new(-32601, format!("the method {method} does not exist/is not available"));
+                Err(match development_hint(&method) {
+                    Some(hint) => error.with_data(hint),
+                    None => error,
+                })
             }
         }
     }

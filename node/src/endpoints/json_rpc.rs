@@ -21,6 +21,16 @@ pub(crate) fn note(text: &'static str) {
     }
 }
 
+/// Points to taonet's commands, if `method` is one with which anvil or Hardhat control their chains.
+pub(crate) fn development_hint(method: &str) -> Option<String> {
+    let (tool, _) = method.split_once('_')?;
+    matches!(tool, "anvil" | "evm" | "hardhat").then(|| {
+        "Like subtensor, this node lacks the development methods of anvil and Hardhat. Use `taonet dev` instead: it \
+         can mine, warp, checkpoint, revert, fund and impersonate."
+            .to_owned()
+    })
+}
+
 /// A JSON-RPC error object.
 #[derive(Clone, Debug)]
 pub(crate) struct RpcError {

@@ -72,6 +72,9 @@ const REPEATS: [&str; 8] = [
 const FAUCET: &str =
     "`taonet dev fund ACCOUNT AMOUNT` creates TAO. `taonet accounts` lists the funded accounts.";
 
+const SNAPSHOT: &str =
+    "`taonet dev checkpoint` saves a state to go back to. `taonet save` writes it to a file.";
+
 const UNSTAKE: &str = "`taonet stake remove --help` shows how to unstake alpha and receive TAO.";
 
 /// Commands of older guides whose features Bittensor has retired, and what has replaced them.
@@ -120,7 +123,7 @@ const TIPS: [(&str, &str); 14] = [
     ("list", "`taonet ls` lists the networks. `taonet subnets list` lists the subnets."),
     ("new", "`taonet init` creates a subnet of your own. `taonet up` starts a network."),
     ("send", "`taonet wallet transfer` sends TAO. `taonet help tx` lists all transactions."),
-    ("snapshot", "`taonet dev checkpoint` saves a state to go back to. `taonet save` writes it to a file."),
+    ("snapshot", SNAPSHOT),
 ];
 
 /// The examples of a command: each line has the words after `taonet`, two or more spaces, and what they do.
@@ -305,7 +308,7 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
     }
 
     if error.kind() != ErrorKind::InvalidSubcommand {
-        return usage_with_signer(group, &usage, error);
+        return warp_by_time(&path, error).or_else(|| usage_with_signer(group, &usage, error));
     }
     let word = error.get(ContextKind::InvalidSubcommand)?.to_string();
 
@@ -322,6 +325,7 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
         _ if is_top => &TIPS,
         "stake" | "tx" => &[("unstake", UNSTAKE), ("sell", UNSTAKE)],
         "wallet" => &[("faucet", FAUCET)],
+        "dev" => &[("faucet", FAUCET), ("snapshot", SNAPSHOT)],
         _ => &[],
     };
     let own = group.get_subcommands().filter(|command| !(is_top && command.is_hide_set()));
@@ -356,6 +360,16 @@ fn usage_with_signer(command: &Command, usage: &str, error: &clap::Error) -> Opt
     let usage = usage.replace("[OPTIONS]", "-k <KEY> [OPTIONS]");
     let hint = format!("{usage}. The key signs and pays; on a development network, it defaults to //Alice.");
     (is_stray && signs).then(|| CliError::usage(format!("unexpected argument '{word}' found"), &hint))
+}
+
+/// The error for `dev warp --time`, by which the tools of Ethereum skip ahead.
+fn warp_by_time(path: &str, error: &clap::Error) -> Option<CliError> {
+    let word = error.get(ContextKind::InvalidArg)?.to_string();
+    let is_time = path == "dev warp " && matches!(word.as_str(), "--time" | "--seconds");
+
+    let hint = "Divide the time by the block time, and pass the result as --blocks. A day has 7,200 blocks on mainnet, \
+                and 345,600 at the default of 250 ms.";
+    is_time.then(|| CliError::usage("`taonet dev warp` counts blocks or epochs, not time", hint))
 }
 
 /// Whether the error is about `taonet start` without --hosts or --join. Most people who type that mean `taonet up`.

@@ -4,7 +4,7 @@
 //! `refused` builds the error for a submitted extrinsic, and `encoded_refusal` the answer of the runtime API that
 //! validates one.
 
-use crate::endpoints::json_rpc::{REFUSED, RpcError, describe, hex_text};
+use crate::endpoints::json_rpc::{REFUSED, RpcError, describe, development_hint, hex_text};
 use taonet_api::api_error::{ApiError, ErrorName, quoted};
 use taonet_chain::{CallError, Code, Hash};
 
@@ -63,6 +63,7 @@ const STANDARD_ERRORS: &[(ErrorName, u8, &str)] = &[
     (ErrorName::NonceAhead, 2, "Transaction will be valid in the future"),
     (ErrorName::NotYetValid, 2, "Transaction will be valid in the future"),
     (ErrorName::NonceUsed, 3, "Transaction is outdated"),
+    (ErrorName::Reverted, 3, "Transaction is outdated"),
     (ErrorName::ShieldEraTooLong, 3, "Transaction is outdated"),
     (ErrorName::BadSignature, 4, "Transaction has a bad signature"),
     (ErrorName::Expired, 5, "Transaction has an ancient birth block"),
@@ -91,7 +92,9 @@ pub(super) fn encoded_refusal(error: &ApiError) -> Vec<u8> {
 }
 
 pub(super) fn unknown_method(method: &str) -> RpcError {
-    let data = format!("{} is misspelled or not modelled. `rpc_methods` lists all methods.", quoted(method));
+    let data = development_hint(method).unwrap_or_else(|| {
+        format!("{} is misspelled or not modelled. `rpc_methods` lists all methods.", quoted(method))
+    });
     RpcError::new(-32601, "Method not found").with_data(data)
 }
 
@@ -113,6 +116,13 @@ pub(super) fn discarded(block: impl std::fmt::Display) -> RpcError {
     let advice = "Request one of the last 1,000 blocks, or a block in which an epoch ran. To keep all states on a \
         development network, start it with `taonet up --archive`.";
     RpcError::new(CLIENT_ERROR, message).with_data(advice.into())
+}
+
+/// A fork has no block before its `first`. To clients, it looks like a pruned node.
+pub(super) fn before_fork(height: u64, first: u64) -> RpcError {
+    let advice =
+        format!("This network is a fork that begins at block {first}. Request that block or a later one.");
+    discarded(format!("block {height}")).with_data(advice)
 }
 
 pub(super) fn unknown_block(hash: Hash) -> RpcError {

@@ -40,6 +40,8 @@ impl Endpoint {
             }
             "system_accountNextIndex" => {
                 let account = params.account(0)?;
+                // The branch comes first, so that a revert in between makes the nonce count as outdated.
+                self.nonces.note(account, self.context.network().branch);
                 Ok(self.context.next_nonce(account).await?.into())
             }
             "author_submitExtrinsic" => {
@@ -162,13 +164,13 @@ impl Endpoint {
         }
     }
 
-    /// The hash of a block; `null` if this chain never had it. A deleted block is an error, because clients take `null`
-    /// for the last block.
+    /// The hash of a block; `null` if it is still to come. A block that is deleted or from before a fork is an error,
+    /// because clients take `null` for the last block.
     fn block_hash(&self, view: &View<'_>, height: u64) -> Answer {
+        let first = self.context.genesis.height;
         match blocks::hash(view, &self.context, height)? {
-            None if (self.context.genesis.height..view.head()?.height).contains(&height) => {
-                Err(errors::discarded(format!("block {height}")))
-            }
+            None if height < first => Err(errors::before_fork(height, first)),
+            None if height < view.head()?.height => Err(errors::discarded(format!("block {height}"))),
             hash => Ok(hash.map(|hash| hex_text(&hash.0)).into()),
         }
     }

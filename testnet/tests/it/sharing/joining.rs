@@ -169,7 +169,9 @@ fn a_visitor_sends_transactions_and_controls_no_time() {
     for port in [&address, &sdk] {
         assert!(post(port, "eth_chainId").contains("result"));
         for method in ["evm_mine", "anvil_mine", "evm_revert", "evm_setAutomine", "engine_createBlock"] {
-            assert!(post(port, method).contains("-32601"), "{method}");
+            let answer = post(port, method);
+            assert!(answer.contains("-32601"), "{method}");
+            assert_eq!(answer.contains("`taonet dev`"), method != "engine_createBlock", "{answer}");
         }
     }
 }
