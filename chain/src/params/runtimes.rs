@@ -75,6 +75,7 @@ pub struct Runtime {
     /// The mempool ignores the tip of an extrinsic. A block still charges it.
     pub equal_priority: bool,
     /// Clients find no storage item that mainnet has removed, and an account's balances have a type of their own.
+    /// `StakingHotkeys`, `TotalStake` and `BlockEmission` have today's values.
     pub newer_storage: bool,
 }
 

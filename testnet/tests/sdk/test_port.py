@@ -111,6 +111,48 @@ def test_a_parameter_that_may_name_a_block_is_never_ignored(manual):
         assert post(manual, method, params)["code"] == code, (method, params)
 
 
+def test_a_block_from_before_a_fork_is_an_error(start, manual, tmp_path):
+    (tmp_path / "fork.toml").write_text(manual.run("taonet", "fork", manual.url, "--netuid", "1"))
+    fork = start("--fork", str(tmp_path / "fork.toml"), "--nodes", "1", "--bare", "--blocks", "manual")
+
+    first = int(post(manual, "eth_blockNumber"), 16)
+    with bt.Subtensor(fork.url) as client:
+        assert client.get_hyperparameter("Tempo", 1, block=first) > 0
+        with pytest.raises(StateDiscardedError):
+            client.get_hyperparameter("Tempo", 1, block=first - 1)
+    assert f"begins at block {first}" in post(fork, "chain_getBlockHash", [first - 1])["data"]
+    assert post(fork, "chain_getBlockHash", [first + 1_000]) is None
+
+
+@pytest.mark.parametrize("runtime", [425, 495])
+def test_storage_that_mainnet_has_changed_follows_the_runtime(start, runtime):
+    network = start("--bare", "--nodes", "1", "--blocks", "instant", "--runtime", str(runtime))
+    for command in [
+        "stake add -k //Bob -H //val-a -u 1 --amount 10",
+        "stake add -k //Bob -H //val-b -u 1 --amount 10",
+        "stake add -k //Bob -H //val-c -u 1 --amount 10",
+        "stake set-auto -k //Bob -H //val-c -u 1",
+        "stake remove -k //Bob -H //val-a -u 1 --all",
+        "stake remove -k //Bob -H //val-c -u 1 --all",
+        "dev warp --until-halving",
+    ]:
+        network.taonet(command)
+    sold, held, chosen = (network.taonet(f"wallet balance //val-{name}")["account"] for name in "abc")
+    bob = network.taonet("wallet balance //Bob")["account"]
+
+    with bt.Subtensor(network.url) as client:
+
+        def read(item, *key):
+            return client.substrate.query("SubtensorModule", item, list(key)).value
+
+        hotkeys = [hotkey for hotkey in read("StakingHotkeys", bob) if hotkey in (sold, held, chosen)]
+        fees = read("TotalStake") - read("SubnetTAO", 0) - read("SubnetTAO", 1)
+        if runtime == 495:
+            assert (hotkeys, fees, read("BlockEmission")) == ([held, chosen], 0, 10**9)
+        else:
+            assert (hotkeys, fees > 0, read("BlockEmission")) == ([sold, held, chosen], True, 10**9 // 2)
+
+
 def test_the_node_describes_itself(manual):
     (address,) = post(manual, "system_localListenAddresses")
     assert address.startswith("/ip4/127.0.0.1/tcp/") and post(manual, "system_localPeerId").startswith("12D3KooW")

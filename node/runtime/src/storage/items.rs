@@ -24,7 +24,7 @@
 //! hotkeys.
 
 use super::{
-    Item, Part, emission, miners,
+    Item, Part, by_runtime, emission, miners,
     readers::{
         self, account, all_of, all_second_of, authorities, contract_words, contracts_with, first_of, hotkeys,
         indices, last_adjustment, last_emission, last_of, last_rate_limited, lifecycle, locked, middle_of,
@@ -233,8 +233,8 @@ items! {
         // The network.
         TotalNetworks[] = Some(0), |at, ()| u16::try_from(netuids(at, ()).len()).ok();
         TotalIssuance[] = Some(0), |at, ()| Some(issuance(at.state).total.units());
-        TotalStake[] = Some(0), |at, ()| Some(issuance(at.state).staked.units());
-        BlockEmission[] = Some(0), |at, ()| Some(issuance(at.state).block_emission.units());
+        TotalStake[] = Some(0), by_runtime::stake;
+        BlockEmission[] = Some(0), by_runtime::block_emission;
         NetworkLastLockCost[] = Some(0), |at, ()| Some(subnets::creation(at.state).last_lock.units());
         ColdkeySwapAnnouncementDelay[] = Some(0), of_network(|params| block_number(params.coldkey_swap_delay));
         ColdkeySwapReannouncementDelay[] = Some(0),
@@ -417,8 +417,7 @@ items! {
         // Coldkeys.
         OwnedHotkeys[B first_of(keys::OWNED)] = Some(Vec::new()),
             |at, coldkey| non_empty(stakes::owned_hotkeys(at.state, &coldkey));
-        StakingHotkeys[B first_of(keys::STAKING)] = Some(Vec::new()),
-            |at, coldkey| non_empty(stakes::staking_hotkeys(at.state, &coldkey));
+        StakingHotkeys[B first_of(keys::STAKING)] = Some(Vec::new()), by_runtime::staking_hotkeys;
         AutoStakeDestination[B first_of(keys::AUTO_STAKE), I second_of(keys::AUTO_STAKE)] = None,
             |at, (coldkey, netuid)| stakes::auto_stake(at.state, &coldkey, netuid);
         LastHotkeySwapOnNetuid[I netuids, B second_of(keys::SUBNET_SWAP_CLOCKS)] = Some(0),
