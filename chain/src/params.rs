@@ -18,6 +18,7 @@
 //! `ledger/added_params.rs`.
 
 pub mod names;
+pub mod ranges;
 pub mod revisions;
 pub mod rules;
 pub mod runtimes;
@@ -148,6 +149,16 @@ impl Param {
     /// Finds a parameter by its name.
     pub fn by_name(name: &str) -> Option<&'static Param> {
         Param::all().find(|param| param.name == name)
+    }
+
+    /// The default that tools show. It differs from `default`, which a genesis of an earlier release gets, where every
+    /// new genesis names another value.
+    pub fn shown_default(&self) -> i128 {
+        match self.id {
+            ParamId::runtime => runtimes::Runtime::LATEST.number.into(),
+            ParamId::sdk_reveal_timing => true.into(),
+            _ => self.default,
+        }
     }
 
     /// Whether `value` is in the range.

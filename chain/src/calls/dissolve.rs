@@ -14,9 +14,10 @@
 //!    alpha. The protocol's alpha is the alpha that it has bought plus the alpha in the pool. If a payment to a staker
 //!    fails, that TAO stays in the subnet's account.
 //!
-//!    Subnets from the genesis are an exception (matches subtensor): the alpha in their pool does not count as the
-//!    protocol's alpha. Their stakers get correspondingly more TAO, even if they bought just before the dissolution.
-//!    The exception does not apply if `payout_rule` is `fair`.
+//!    Subnets that were created up to `pool_claim_block`, by default those of block 0, are an exception (matches
+//!    subtensor): the alpha in their pool does not count as the protocol's alpha. Their stakers get correspondingly
+//!    more TAO, even if they bought just before the dissolution. The exception does not apply if `payout_rule` is
+//!    `fair`.
 //! 3. If the subnet was created before `network_registration_start_block`, its owner gets the lock cost back, minus the
 //!    value of the owner's cut in the last epoch. In runtime 495, all cuts of the owner count.
 //! 4. The TAO that remains in the subnet's account is recycled, except for the existential deposit.
@@ -303,8 +304,9 @@ fn pay_holders(state: &mut Overlay<'_>, netuid: u16) {
 /// includes the alpha in the pool.
 fn protocol_claim(state: &dyn StateRead, netuid: u16) -> Alpha {
     let subnet = subnets::state_of(state, netuid).unwrap_or_default();
-    let is_of_genesis = subnets::subnet(state, netuid).is_none_or(|subnet| subnet.registered_at == 0);
-    if is_of_genesis && !params::network(state).payout().pool_always_has_a_claim() {
+    let registered_at = subnets::subnet(state, netuid).map_or(0, |subnet| subnet.registered_at);
+    let is_old = registered_at <= added_params::network(state).pool_claim_block;
+    if is_old && !params::network(state).payout().pool_always_has_a_claim() {
         subnet.protocol_alpha
     } else {
         subnet.pool.alpha.saturating_add(subnet.protocol_alpha)

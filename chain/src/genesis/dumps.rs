@@ -19,13 +19,14 @@
 //! 5. A dump may be older or newer than taonet. So a network file sets aside, with a note, the entries of a dump that
 //!    this chain cannot follow (`usable`). They never reach a genesis, where a later release could give them a
 //!    meaning.
+//! 6. A dump keeps limits that are outside today's ranges (`ranges::UNBOUNDED`). A note lists them.
 
 use crate::{
     genesis::{
         entries,
         param_text::{ParamText, ParamTexts},
     },
-    params::{Param, ParamId, WhoMaySet, names, runtimes::Runtime, unused},
+    params::{Param, ParamId, WhoMaySet, names, ranges, runtimes::Runtime, unused},
 };
 use taonet_subnets::values;
 
@@ -143,7 +144,45 @@ pub(crate) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool
             .map(|value| format!("{name} = {text} of this dump is ignored: it is now always {value}")),
     };
 
-    params.iter().filter_map(|(name, text)| Some((name.as_str(), remark(name, &text.0)?))).collect()
+    let mut found = Vec::from_iter(
+        params.iter().filter_map(|(name, text)| Some((name.as_str(), remark(name, &text.0)?))),
+    );
+    if is_dump && !is_genesis {
+        found.extend(remarks_on_ranges(params));
+    }
+    found
+}
+
+/// The notes on the values of a dump that would be refused elsewhere (rule 6).
+fn remarks_on_ranges(params: &ParamTexts) -> Vec<(&str, String)> {
+    let reveals_at_once = params
+        .iter()
+        .filter_map(|(name, text)| read(name, &text.0))
+        .any(|(param, value)| param.id == ParamId::commit_reveal_enabled && value == 0);
+
+    let mut found = Vec::new();
+    let mut kept = Vec::new();
+    for (name, ParamText(text)) in params {
+        let Some((param, value)) = ranges::unbounded(name, text) else { continue };
+        let range = format!("{} to {}", param.min, param.max);
+
+        if param.id == ParamId::reveal_period && value > param.max && !reveals_at_once {
+            let note = format!(
+                "{name} = {text} hides committed weights for {text} epochs, so no miner earns until then. This value \
+                 once counted blocks; use {range}"
+            );
+            found.push((name.as_str(), note));
+        } else if param.id != ParamId::activity_cutoff {
+            // The cutoff has no effect, and gets a note of its own.
+            kept.push((name.as_str(), format!("{name} = {text} (not {range})")));
+        }
+    }
+
+    if let Some(&(first, _)) = kept.first() {
+        let list = Vec::from_iter(kept.into_iter().map(|(_, entry)| entry)).join(", ");
+        found.push((first, format!("this dump keeps values that are out of range: {list}")));
+    }
+    found
 }
 
 /// The note on an `activity_cutoff` that is not the cutoff which the subnet gets.

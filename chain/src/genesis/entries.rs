@@ -28,9 +28,10 @@ pub(super) const GATE_BAR: &str = "emission_gate_bar";
 pub(super) const TAO_RESERVOIR: &str = "tao_reservoir";
 const ALPHA_RESERVOIR: &str = "alpha_reservoir";
 const OWNER_CUT: &str = "owner_cut_accrued";
+pub(super) const PROTOCOL_ALPHA: &str = "protocol_alpha";
 
 /// The keys that are among the parameters of a subnet. All others are among those of the network.
-pub(super) const OF_SUBNET: [&str; 3] = [TAO_RESERVOIR, ALPHA_RESERVOIR, OWNER_CUT];
+pub(super) const OF_SUBNET: [&str; 4] = [TAO_RESERVOIR, ALPHA_RESERVOIR, OWNER_CUT, PROTOCOL_ALPHA];
 
 /// An integer with its spelling in the file, because the hash tells `7` from `007`, and `0` from no entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -111,6 +112,7 @@ impl Genesis {
             subnet.emission.tao_reservoir = Spelled::take(&mut subnet.params, &table, TAO_RESERVOIR)?;
             subnet.emission.alpha_reservoir = Spelled::take(&mut subnet.params, &table, ALPHA_RESERVOIR)?;
             subnet.emission.owner_cut = Spelled::take(&mut subnet.params, &table, OWNER_CUT)?;
+            subnet.emission.protocol_alpha = Spelled::take(&mut subnet.params, &table, PROTOCOL_ALPHA)?;
         }
         Ok(())
     }
@@ -130,6 +132,7 @@ impl Genesis {
             put(&mut subnet.params, TAO_RESERVOIR, subnet.emission.tao_reservoir.text.as_ref());
             put(&mut subnet.params, ALPHA_RESERVOIR, subnet.emission.alpha_reservoir.text.as_ref());
             put(&mut subnet.params, OWNER_CUT, subnet.emission.owner_cut.text.as_ref());
+            put(&mut subnet.params, PROTOCOL_ALPHA, subnet.emission.protocol_alpha.text.as_ref());
         }
         copy
     }

@@ -7,7 +7,7 @@
 //!    unchanged. Neurons keep their age and stay active, and the next epoch runs on schedule.
 //! 3. The histories describe the first mechanism of a subnet. The others are in the table [`fork`](super::fork).
 //! 4. Old state may break today's limits. So a subnet with a history may have an empty pool, more than 256 slots under
-//!    Yuma, and any value of the parameters in [`UNBOUNDED`]. A dump of hyperparameters may have such values too.
+//!    Yuma, and any value of the parameters in `UNBOUNDED`. A dump of hyperparameters may have such values too.
 //!
 //! `Genesis::continuing` makes a genesis from a copied state. `build.rs` then adds each subnet in this order: its
 //! parameters (`restore_params`), its pool, its neurons (`GenesisNeuron::restore`), its history
@@ -34,7 +34,7 @@ use crate::{
         stakes,
         subnets::{self, Clock, Pending, Subnet},
     },
-    params::{NetworkParams, Param, ParamId, SubnetParams, Unit, WhoMaySet, names},
+    params::{NetworkParams, Param, ParamId, SubnetParams, Unit, WhoMaySet, names, ranges::unbounded},
     state::Overlay,
 };
 use borsh::BorshSerialize;
@@ -49,30 +49,6 @@ use taonet_subnets::{
 
 /// Parameters that subtensor does not have. A copied network takes their values from the development preset.
 const OWN_PARAMS: [&str; 3] = ["era_length", "min_authorities", "jail_blocks"];
-
-/// The parameters whose range only limits the calls that set them. The rules work with every value of their type.
-pub const UNBOUNDED: [ParamId; 13] = [
-    ParamId::activity_cutoff,
-    ParamId::activity_cutoff_factor,
-    ParamId::alpha_high,
-    ParamId::alpha_low,
-    ParamId::burn_half_life,
-    ParamId::immune_owner_uids_limit,
-    ParamId::max_allowed_uids,
-    ParamId::max_allowed_validators,
-    ParamId::max_burn,
-    ParamId::min_allowed_uids,
-    ParamId::min_burn,
-    ParamId::reveal_period,
-    ParamId::split_burn,
-];
-
-/// The parameter and its value, if the parameter is one of [`UNBOUNDED`] and the value is outside its range.
-pub fn unbounded(name: &str, text: &str) -> Option<(&'static Param, i128)> {
-    let param = Param::by_name(names::own(name)).filter(|param| UNBOUNDED.contains(&param.id))?;
-    let value = param.parse(text)?;
-    if param.allows(value) { None } else { Some((param, value)) }
-}
 
 pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
@@ -207,7 +183,7 @@ pub(super) mod text {
 }
 
 impl GenesisSubnet {
-    /// The parameters of [`UNBOUNDED`] that are outside their ranges, with their values. Only a subnet that is copied
+    /// The parameters of `UNBOUNDED` that are outside their ranges, with their values. Only a subnet that is copied
     /// from another network may have any.
     pub fn out_of_range(&self) -> Vec<(&'static Param, i128)> {
         let is_copied = self.history.is_some() || dumps::is_dump(&self.params);
@@ -275,6 +251,11 @@ impl GenesisSubnet {
         // The share pools must have their starting rate before the stakes are added.
         for stake in &self.stakes {
             stakes::start_pool(state, netuid, &stake.hotkey, history.shares_per_unit);
+        }
+
+        // The burn account holds the stake of the hotkeys that were not copied.
+        if self.stakes.iter().any(|stake| stake.hotkey == BURN_ACCOUNT) {
+            stakes::own(state, &BURN_ACCOUNT, &BURN_ACCOUNT);
         }
 
         for GenesisChild { parent, coldkey, take, child, proportion } in &history.children {

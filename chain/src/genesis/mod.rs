@@ -164,6 +164,8 @@ pub struct CopiedEmission {
     pub alpha_reservoir: Spelled<u64>,
     /// All alpha that the subnet has set aside for its owner.
     pub owner_cut: Spelled<u64>,
+    /// The alpha that the chain has bought. It is a part of the history's `other_alpha`.
+    pub protocol_alpha: Spelled<u64>,
 }
 
 fn is_zero(number: &u64) -> bool {

@@ -17,7 +17,7 @@
 
 use super::{
     CopiedEmission, Genesis, GenesisSubnet, ParamTexts, Spelled, dumps,
-    entries::{GATE_BAR, OF_SUBNET, REVISION, RUNTIME, TAO_RESERVOIR},
+    entries::{GATE_BAR, OF_SUBNET, PROTOCOL_ALPHA, REVISION, RUNTIME, TAO_RESERVOIR},
     spellings::{self, Located, located},
 };
 use crate::{
@@ -140,8 +140,10 @@ impl Genesis {
         ];
         for (index, subnet) in self.subnets.iter().enumerate() {
             let table = format!("subnets[{index}].params");
-            let CopiedEmission { tao_reservoir, alpha_reservoir, owner_cut } = &subnet.emission;
-            let mut copied = OF_SUBNET.into_iter().zip([tao_reservoir, alpha_reservoir, owner_cut]);
+            let CopiedEmission { tao_reservoir, alpha_reservoir, owner_cut, protocol_alpha } =
+                &subnet.emission;
+            let mut copied =
+                OF_SUBNET.into_iter().zip([tao_reservoir, alpha_reservoir, owner_cut, protocol_alpha]);
             if let Some((name, _)) =
                 copied.find(|(_, value)| value.is_set() && !runtime.has_copied_emission())
             {
@@ -198,7 +200,7 @@ impl Genesis {
 }
 
 impl GenesisSubnet {
-    /// Restores the subnet's reservoir and the total of its owner's cuts.
+    /// Restores the subnet's reservoir, the total of its owner's cuts, and the alpha that the chain has bought.
     fn add_stored_values(&self, state: &mut Overlay<'_>, field: &str) -> Result<(), GenesisError> {
         // The reservoir holds emission that waits to enter the pool. Its TAO is kept in the subnet's account.
         let tao = Tao::new(self.emission.tao_reservoir.get());
@@ -219,6 +221,23 @@ impl GenesisSubnet {
         let owner_cut = Alpha::new(self.emission.owner_cut.get());
         let pending = subnets::state_of(state, self.netuid).unwrap_or_default().pending.owner;
         emission::count_owner_cut(state, self.netuid, owner_cut.saturating_sub(pending));
+
+        let bought = Alpha::new(self.emission.protocol_alpha.get());
+        if bought.is_zero() {
+            return Ok(());
+        }
+        let unowned = self.history.as_ref().map_or(Alpha::ZERO, |history| {
+            history.other_alpha.saturating_sub(history.pending.for_epoch()).saturating_sub(pending)
+        });
+        if bought > unowned {
+            let sentence = "the chain holds more alpha than the subnet has in `other_alpha`";
+            return Err(GenesisError::new(
+                format!("{field}.{PROTOCOL_ALPHA}"),
+                sentence,
+                "Use a smaller amount.",
+            ));
+        }
+        subnets::update(state, self.netuid, |subnet| subnet.protocol_alpha = bought);
         Ok(())
     }
 }

@@ -94,7 +94,7 @@ impl ParamId {
 
     /// `set_param` treats a parameter that came without a revision as unknown, so that stored calls fail as they did.
     pub(crate) const fn is_known_to_set_param(self) -> bool {
-        !matches!(self, ParamId::restrict_dev | ParamId::sdk_reveal_timing)
+        !matches!(self, ParamId::restrict_dev | ParamId::sdk_reveal_timing | ParamId::pool_claim_block)
     }
 }
 

@@ -446,7 +446,7 @@ params! {
     1_081 evm_whitelist_disabled bool = true, 1..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether anyone can deploy contracts; always on.";
     1_082 runtime u16 = 425, 425..=495 Count Network Fixed, Open Free, ValueNotInBounds
-        "The version of Bittensor's rules that this network follows. A new genesis names the newest.";
+        "The version of Bittensor's rules that this network follows.";
     1_083 all_precompiles bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether contracts under runtime 425 can call all precompile functions, instead of only 88.";
     1_084 mechanisms_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
@@ -480,7 +480,9 @@ params! {
     1_106 restrict_dev bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether to limit development calls to governance, and disable time controls, reverts and fault injection.";
     1_107 sdk_reveal_timing bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
-        "Whether taonet's committed weights count when the SDK's do, not an epoch earlier. On in new networks.";
+        "Whether taonet's committed weights count when the SDK's do, not an epoch earlier.";
+    1_108 pool_claim_block u64 = 0, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
+        "In a dissolution, the pool's alpha has a claim only if the subnet was created after this block.";
 }
 
 impl NetworkParams {

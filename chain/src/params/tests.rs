@@ -165,7 +165,7 @@ fn errors(param: &Param) -> String {
 }
 
 fn default(param: &Param) -> String {
-    let default = param.show(param.default);
+    let default = param.show(param.shown_default());
     if param.new == param.default { default } else { format!("{default} ({})", param.show(param.new)) }
 }
 

@@ -237,7 +237,7 @@ fn param_info(param: &Param, value: i128) -> ParamInfo {
         kind: param.kind,
         unit: param.unit,
         value: param.show(value),
-        default: param.show(param.default),
+        default: param.show(param.shown_default()),
         min: param.show(param.min),
         max: param.show(param.max),
         who,

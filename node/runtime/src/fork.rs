@@ -21,6 +21,7 @@
 mod baskets;
 mod check;
 mod conversion;
+mod dissolution;
 mod effect;
 mod emission;
 mod harmless;

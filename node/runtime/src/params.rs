@@ -123,7 +123,7 @@ mod tests {
     /// The added parameters whose rows name no storage item.
     const WITHOUT_ITEM: &str = "all_precompiles evm_chain_id evm_key_rate_limit evm_whitelist_disabled \
         loopback_axons mechanisms_rate_limit public_timelocks runtime split_burn split_owner split_recycle \
-        split_validator takeover_age wrapped_balances restrict_dev sdk_reveal_timing";
+        split_validator takeover_age wrapped_balances restrict_dev sdk_reveal_timing pool_claim_block";
 
     fn names(text: &str, param: &Param) -> bool {
         text.split(|letter: char| letter != '_' && !letter.is_alphanumeric()).any(|word| word == param.name)

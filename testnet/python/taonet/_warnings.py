@@ -33,5 +33,5 @@ def pass_on(notes: Iterable[str]) -> None:
     """Turns the program's notes on how it has read the input into warnings."""
     for note in notes:
         # Every pasted dump of hyperparameters gets these notes, and there is nothing to correct.
-        if not re.search("in a dump, integers|of this dump is ignored", note):
+        if not re.search("in a dump, integers|of this dump is ignored|this dump keeps", note):
             advise(note)

@@ -123,13 +123,13 @@ def run(home, text, netuid):
 def test_no_other_subnet_ends_a_fork_and_each_change_is_listed_by_netuid(extreme, home):
     genesis = json.loads(fork(extreme, PLAIN, "--json").stdout)
     named = [int(re.search(r"ubnet (\d+)", note)[1]) for note in genesis["fork"]["notes"]]
-    assert named == sorted(named) and set(named) == {0, LOW, HIGH, EMPTY, HUGE, BROKEN, GARBLED, 9, 10, YUMA, NULL}
+    assert named == sorted(named) and set(named) == {0, LOW, HIGH, EMPTY, HUGE, BROKEN, GARBLED, 9, 10}
     assert [subnet["netuid"] for subnet in genesis["subnets"]] == [n for n in range(1, 129) if n != EMPTY]
     assert {subnet["tao"] for subnet in genesis["subnets"] if subnet["netuid"] not in (HUGE, DUST)} == {"10000"}
     assert genesis["subnets"][0]["history"]["identity"]["description"] == ODD
     done = fork(extreme, PLAIN)
     assert "ran runtime 601" in done.stderr
-    assert "Subnet 18: max_allowed_uids is 257 on the source, but 256" in done.stderr
+    assert "max_allowed_uids" not in done.stderr, "a subnet without neurons needs no slots"
     assert all(neuron["emission"] > 0 for neuron in run(home, done.stdout, PLAIN))
 
 
@@ -203,6 +203,28 @@ def test_shares_of_a_closed_pool_are_worth_nothing():
         source.put(hotkey, ESCROW, netuid, AlphaShareEpoch=written)
     [basket] = json.loads(fork(source, PLAIN, "--json").stdout)["fork"]["baskets"]
     assert basket["holdings"] == [[3, TAO]]
+
+
+@pytest.mark.parametrize(("registered_at", "claims"), [(8_334_450, 500_000), (8_334_451, 1_500_000)])
+def test_a_dissolution_pays_what_mainnet_would(home, registered_at, claims):
+    """Neurons have 300,000 alpha, other hotkeys 150,000, the chain 50,000, and the pool 1,000,000 and 10,000 TAO."""
+    source = public()
+    source.put(TaoInRefundDeploymentBlock=8_334_450)
+    source.put(PLAIN, NetworkRegisteredAt=registered_at, SubnetProtocolAlpha=50_000 * TAO)
+    source.put(PLAIN, TotalAlphaStaked=450_000 * TAO)
+    (home / "fork.toml").write_text(fork(source, PLAIN).stdout)
+
+    network = Network(home, "--fork", str(home / "fork.toml"), "--nodes", "1", "--bare", "--blocks", "instant")
+    try:
+        holder = network.taonet(f"query metagraph {PLAIN}")["neurons"][1]["coldkey"]
+        before = network.taonet(f"wallet balance {holder}")["balance"]
+        network.taonet(f"subnets dissolve --netuid {PLAIN} -k //Alice --yes")
+        paid = network.taonet(f"wallet balance {holder}")["balance"] - before
+    finally:
+        network.taonet("down")
+
+    # The block of the call may first add its emission to the pool.
+    assert paid == pytest.approx(10_000 * TAO * 100_000 / claims, rel=1e-4)
 
 
 def test_the_bookkeeping_of_the_public_network_gets_no_warning():

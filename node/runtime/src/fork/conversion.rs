@@ -7,14 +7,15 @@
 //! 2. The other subnets are copied as markets without neurons and epochs. So their prices and their shares of the
 //!    emission stay the same.
 //! 3. For each neuron and each parent of a neuron, all stakes on its hotkey are merged and given to the hotkey's owner.
-//!    The root stake of all other hotkeys goes to the burn account. That stake still counts on root, but nobody can use
-//!    it.
+//!    The stake of all other hotkeys, on root and on the forked subnet, goes to the burn account. That stake still
+//!    counts, but nobody can use it.
 //! 4. Whatever a genesis would refuse is clamped or left out, with a note that names the subnet.
 //!
 //! The fork does not copy miners' addresses, unrevealed commits, locks, or the unclaimed root dividends of runtime 425.
 
 use super::{
-    baskets, effect::Effect, emission, market::market, neurons, params, record, source::Source, supply,
+    baskets, dissolution, effect::Effect, emission, market::market, neurons, params, record, source::Source,
+    supply,
 };
 use crate::ApiError;
 use taonet_chain::{
@@ -77,6 +78,7 @@ pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError>
 
     baskets::add(source, &mut genesis, &mut record, &owners);
     supply::fit_alpha(source, &mut genesis, &mut record);
+    dissolution::add(source, &mut genesis, &record);
 
     record.notes = source.notes.borrow().iter().map(|note| note.sentence.clone()).collect();
     genesis.fork = Some(record);

@@ -1,10 +1,10 @@
-//! Subtensor's storage items that taonet does not declare, and that do not affect the emissions of a fork. A fork warns
+//! Subtensor's storage items that taonet does not declare, and that change no amount that a fork pays. A fork warns
 //! of other unknown items, but not of these.
 
 /// The names, without the pallet `SubtensorModule`. A final `*` stands for any text.
 const HARMLESS: [&str; 6] = [
     // Migrations.
-    "AlphaMapLastKey AlphaV2MapLastKey HasMigrationRun Swap.HasMigrationRun TaoInRefundDeploymentBlock",
+    "AlphaMapLastKey AlphaV2MapLastKey HasMigrationRun Swap.HasMigrationRun",
     // Indices, cursors, and records of the past.
     "AlphaAssets.AlphaRecycled AutoStakeDestinationColdkeys ColdkeyGammaHotkeys Commitments.TimelockRevealCursor \
      LoadedEmission StakingColdkeys UsedWork",
@@ -16,8 +16,8 @@ const HARMLESS: [&str; 6] = [
     // Features that no epoch reads.
     "Commitments.Channel* Commitments.CommitBurnSequence Ethereum.* NetworkRegistrationEscrow \
      RandomnessCollectiveFlip.*",
-    // The fork applies these when it copies the baskets.
-    "AlphaShareEpoch AlphaSharePoolEpoch",
+    // The fork reads these with `Source::counter`, and applies them.
+    "AlphaShareEpoch AlphaSharePoolEpoch TaoInRefundDeploymentBlock",
 ];
 
 /// Whether `Pallet.Item` is harmless.

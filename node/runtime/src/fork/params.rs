@@ -15,12 +15,10 @@ use crate::params::PublicType;
 use std::collections::BTreeMap;
 use taonet_chain::{
     calls::MAX_UIDS,
-    genesis::{
-        ParamTexts,
-        history::{UNBOUNDED, changed},
-    },
+    genesis::{ParamTexts, history::changed},
     params::{
-        Param, ParamId, ROOT, Scope, SubnetParams, WhoMaySet, rules::EpochConsensus, runtimes::Runtime,
+        Param, ParamId, ROOT, Scope, SubnetParams, WhoMaySet, ranges::UNBOUNDED, rules::EpochConsensus,
+        runtimes::Runtime,
     },
 };
 
@@ -88,10 +86,10 @@ pub(super) fn of_market(source: &Source, netuid: u16) -> ParamTexts {
 
     let mut values = read(source, Some(netuid), is_wanted);
 
-    // With a tempo of 0, the subnet runs no epochs.
+    // With a tempo of 0, the subnet runs no epochs. It has no neurons, so fewer slots need no note.
     values.insert(ParamId::tempo, 0);
     if let Some(slots) = values.get_mut(&ParamId::max_allowed_uids) {
-        *slots = source.clamp(netuid, Effect::Nothing, "max_allowed_uids", *slots, 0..=MAX_UIDS.into());
+        *slots = (*slots).min(MAX_UIDS.into());
     }
 
     texts(source, Some(netuid), &values)

@@ -145,13 +145,14 @@ impl Schema {
         if self.is_same(other, own_value, their_value, 0) { None } else { Some("has a different type") }
     }
 
-    /// Whether two items are maps with the same keys.
+    /// Whether two items have the same keys, or both have none.
     pub(super) fn have_same_keys(&self, one: &str, other: &str) -> bool {
         match (self.items.get(one), self.items.get(other)) {
             (
                 Some((ItemType::Map(hashers, key, _), _)),
                 Some((ItemType::Map(other_hashers, other_key, _), _)),
             ) => hashers == other_hashers && self.is_same(self, *key, *other_key, 0),
+            (Some((ItemType::Plain(_), _)), Some((ItemType::Plain(_), _))) => true,
             _ => false,
         }
     }

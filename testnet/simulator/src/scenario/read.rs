@@ -49,8 +49,8 @@ use syntax::{check_syntax, deserialize};
 use taonet_chain::{
     encoding::expect_serialized,
     extrinsic::header,
-    genesis::{ParamText, ParamTexts, dumps, history::unbounded},
-    params::{Param, Scope, WhoMaySet, names, runtimes::Runtime},
+    genesis::{ParamText, ParamTexts, dumps},
+    params::{Param, Scope, WhoMaySet, names, ranges::unbounded, runtimes::Runtime},
 };
 use taonet_subnets::neurons::{MinerPolicy, WeightSource, registry::AnyTask};
 use toml::Value;

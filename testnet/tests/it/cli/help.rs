@@ -93,6 +93,8 @@ fn a_suggestion_is_near_in_spelling_or_in_meaning_or_absent() {
         ("warp --epochs 1", "`taonet dev warp`"),
         ("add_stake", "`taonet tx add-stake`"),
         ("deploy", "`taonet help` lists the commands"),
+        ("dev snapshot x", "`taonet dev checkpoint`"),
+        ("dev warp --time 1d", "pass the result as --blocks"),
         ("dev stop", "`taonet help dev` lists the commands"),
         ("explain hotkye", "Did you mean `taonet explain hotkey`?"),
         ("up --blcks 1s", "'--blocks'"),
@@ -105,6 +107,15 @@ fn a_suggestion_is_near_in_spelling_or_in_meaning_or_absent() {
     {
         let said = refusal(&home, words);
         assert!(!said.contains("Did you mean") && !said.contains("similar"), "{words}: {said}");
+    }
+}
+
+#[test]
+fn a_term_has_its_other_names_and_the_default_of_new_networks() {
+    let home = Home::new();
+    for (term, says) in [("snapshot", "taonet dev checkpoints"), ("runtime", "Default: 495.")] {
+        let said = said(&explain(&home, term));
+        assert!(said.contains(says), "{term}: {said}");
     }
 }
 

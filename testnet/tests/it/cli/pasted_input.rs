@@ -116,6 +116,22 @@ fn what_a_dump_has_from_another_release_is_ignored_with_a_note() {
 }
 
 #[test]
+fn values_of_a_dump_that_are_out_of_range_get_a_note() {
+    let notes = |more: &str| read(&dumped(&format!("{TYPED}\n{more}"))).0;
+    let old = "commit_reveal_weights_interval = 1000";
+
+    let said = notes(&format!("{old}\ncommit_reveal_weights_enabled = true"));
+    assert!(said.contains(&format!("line 11: {old} hides committed weights for 1000 epochs")), "{said}");
+
+    let said = notes(&format!("{old}\ncommit_reveal_weights_enabled = false\nmax_validators = 300"));
+    let list = format!("out of range: {old} (not 1 to 100), max_validators = 300 (not 0 to 256)");
+    assert!(said.contains(&list) && !said.contains("hides"), "{said}");
+
+    let said = notes("commit_reveal_weights_interval = 100");
+    assert!(!said.contains("out of range") && !said.contains("hides"), "{said}");
+}
+
+#[test]
 fn a_lost_value_gets_a_note_and_right_ones_get_one_together() {
     let rest = |value| format!(", user_liquidity_enabled=False, alpha_sigmoid_steepness={value})");
     let notes = |value| read(&dumped(&PYTHON.replace(')', &rest(value)))).0;

@@ -110,7 +110,7 @@ fn meanings(term: &str) -> Vec<Meaning> {
 
     for param in Param::all().filter(|param| is_wanted(param.name) || param.name == names::own(term)) {
         let subnet = if param.scope == Scope::Network { "" } else { " -u SUBNET" };
-        let meaning = format!("{} Default: {}.", param.doc.trim(), param.display(param.default));
+        let meaning = format!("{} Default: {}.", param.doc.trim(), param.display(param.shown_default()));
         add(param.name, "parameter", meaning, Some(format!("taonet hparams get {}{subnet}", param.name)));
     }
 

@@ -96,7 +96,7 @@ fn set_param(name: &str, value: &str, netuid: Option<u16>, names: &Names) -> Res
     let name = name.replace('-', "_");
     let param = parameters::find(&name, netuid, names)?;
 
-    if param.id == ParamId::sdk_reveal_timing {
+    if matches!(param.id, ParamId::sdk_reveal_timing | ParamId::pool_claim_block) {
         let hint = "Set it under [network.params] in the network file, and start a new network.";
         return Err(ApiError::invalid(format!("`{name}` cannot be changed on a running network"), hint));
     }
