@@ -31,7 +31,7 @@ install() {
     once "$cache/$name" "$*" pip_install "$cache/$name" "$@"
 }
 
-# Installs the SDK that the template pins, and mainnet's metadata from its source package.
+# Installs the SDK that the template pins, and the metadata of runtime 461 from its source package.
 install_newest() {
     pins=testnet/templates/sdk/requirements.txt
     newest=$(sed -n 's/^bittensor==//p' $pins)

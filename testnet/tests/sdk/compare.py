@@ -3,8 +3,9 @@
 Rules:
 1. Every call, storage item, constant, runtime API method and event is *served* or *left out*. What is left out belongs
    to a group of not-modelled.ini, which gives the reason. Any other item is *unexplained*, and the exit code is 1.
-2. The SDK has no table of events. They come from the public network's metadata in the SDK's source package.
-3. An item *differs* if that metadata gives it other numbers, fields or types. The exit code is then 1 too.
+2. The SDK has no table of events. They come from the metadata in the SDK's source package, which is that of a local
+   network of runtime 461. So the shapes of newer items are not checked.
+3. An item *differs* if that metadata gives it other numbers, fields, types or defaults. The exit code is then 1 too.
 """
 
 from __future__ import annotations
@@ -33,6 +34,17 @@ PAGE = Path(__file__).parents[3] / "docs/book/not-modelled.md"
 START, END = "<!-- compared -->\n", "<!-- end of compared -->\n"
 GROUPS = configparser.ConfigParser(interpolation=None)
 GROUPS.read(Path(__file__).with_name("not-modelled.ini"), encoding="utf-8")
+
+#: The served storage items whose defaults are not those of the recorded metadata.
+OTHER_DEFAULTS = {
+    # The recorded network has fast blocks.
+    *("MaxEpochsPerBlock", "PendingChildKeyCooldown", "Tempo", "TxChildkeyTakeRateLimit"),
+    # They always have a value, so no client uses the default.
+    *("BaseFee.BaseFeePerGas", "BlockEmission", "NetworkLastLockCost"),
+    *("ColdkeySwapAnnouncementDelay", "ColdkeySwapReannouncementDelay"),
+    # docs/spec/compared.md explains these.
+    *("MaxDifficulty", "NetworkPowRegistrationAllowed"),
+}
 
 
 @dataclass
@@ -96,7 +108,8 @@ def compare(ours: Metadata) -> list[Row]:
             group = group or group_of(name, "items")
             status = "left out" if group else "unexplained"
         if own and theirs:
-            is_same = own.shape.covers(theirs.shape) and (own.is_modelled or own.encoded == theirs.encoded)
+            is_excused = kind == "storage" and name.removeprefix("SubtensorModule.") in OTHER_DEFAULTS
+            is_same = own.shape.covers(theirs.shape) and (is_excused or own.encoded == theirs.encoded)
             status = status if is_same else "differs"
         rows.append(Row(kind, name, status, own is not None, group))
     return rows

@@ -1,4 +1,4 @@
-"""Extrinsics, blocks and errors beside the public network's metadata, with SDK 11."""
+"""Extrinsics, blocks and errors beside the metadata of runtime 461, with SDK 11."""
 
 import os
 import subprocess
