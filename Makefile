@@ -10,7 +10,7 @@
 # make dev-test    likewise for tests: ARGS=WORD runs the integration tests with that word in their name,
 #                  and CRATE=chain runs that crate's unit tests instead
 # make bench       the main figures of docs/book/speed.md, in about fifteen minutes
-#                  WHAT=NAME measures one thing: instant python audit contracts page load history instructions
+#                  WHAT=NAME measures one thing: instant python existing audit contracts page load history instructions
 # make lint        rustfmt, Clippy and rustdoc; WHAT=NAME checks other things: scripts workflows dependencies apple
 # make fmt         format the Rust code
 # make setup       only install what the build needs; make setup-tests adds what the tests need
@@ -45,7 +45,7 @@ test-main test-exhaustive test-alone test-widths test-last-release: setup-tests
 test-install test-ethereum test-storm-operators test-fuzz test-soak bench-contracts bench-instructions: setup
 test-page test-sdk test-contracts test-hosts test-cluster test-neuron test-compare-sdk test-scenarios bench-page: debug
 test-last-release test-python test-lessons test-launch test-unpinned test-model: wheel
-bench-main bench-instant bench-python bench-audit bench-history: wheel
+bench-main bench-instant bench-python bench-existing bench-audit bench-history: wheel
 test-storm bench-load: build
 test-localnet: localnet-files
 test-image: image

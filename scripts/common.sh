@@ -37,6 +37,15 @@ pip_install() {
         die "pip could not install: $*" "read its last lines above; check the network and run this again"
 }
 
+# Installs these packages of Debian or Ubuntu.
+apt_install() {
+    say "installing with apt-get: $*"
+    root=$([ "$(id -u)" = 0 ] || echo sudo)
+    $root apt-get update -qq >&2 || true
+    $root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >&2 ||
+        die "apt-get could not install: $*" "install them in another way and run this again"
+}
+
 # Installs into the folder $1 with `npm $2…`.
 npm_in() {
     command -v npm >/dev/null || die "Node.js is missing" "install it (Debian: apt-get install npm) and run this again"

@@ -7,6 +7,13 @@ cd "$(dirname "$0")/../.."
 env="$caches/launch"
 use_wheel "$env"
 export MYPY_CACHE_DIR="$env/mypy"
-pip_install "$env" -r testnet/templates/sdk/requirements.txt pytest==8.3.5 mypy==1.15.0
+pip_install "$env" -r testnet/templates/sdk/requirements.txt pytest==8.3.5 mypy==1.15.0 'psycopg[binary]==3.2.10'
+
+# Debian keeps PostgreSQL's server off the PATH.
+debians_postgres() { find /usr/lib/postgresql -name initdb 2>/dev/null | head -n 1; }
+if ! command -v initdb >/dev/null; then
+    [ -n "$(debians_postgres)" ] || apt_install postgresql
+    PATH=$PATH:$(dirname "$(debians_postgres)")
+fi
 cd testnet/tests/launch
 pytest -q -p no:cacheprovider --tb=short "$@"

@@ -13,17 +13,9 @@ packages="playwright-core@1.48.2 axe-core@4.10.3 culori@4.0.2 ethers@6.17.0"
 
 browser() { command -v "${CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome; }
 
-install() {
-    say "installing with apt-get: $*"
-    root=$([ "$(id -u)" = 0 ] || echo sudo)
-    $root apt-get update -qq >&2 || true
-    $root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >&2 ||
-        die "apt-get could not install: $*" "install them in another way and run this again"
-}
-
 if [ "${1:-}" = install ]; then
-    browser >/dev/null || install chromium fonts-dejavu-core
-    command -v npm >/dev/null || install nodejs npm
+    browser >/dev/null || apt_install chromium fonts-dejavu-core
+    command -v npm >/dev/null || apt_install nodejs npm
     # shellcheck disable=SC2086 # a list of packages
     once "$cache" "$packages" npm_in "$cache" install $packages
 else

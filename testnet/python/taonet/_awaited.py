@@ -35,10 +35,10 @@ def looks_for_file(condition: Callable[[], object]) -> bool:
 
 
 def states(env: Mapping[str, str], run: Callable[..., str] = call) -> dict[str, str]:
-    """The state of each process: first the nodes, then the neurons."""
+    """The state of each process: first the nodes, then the services, then the neurons."""
     # The exit code of `status` also says whether all is well.
     status = json.loads(run(["--json", "status"], env, check=False))
-    return {one["name"]: one["state"] for one in status["nodes"] + status["neurons"]}
+    return {one["name"]: one["state"] for one in status["nodes"] + status["services"] + status["neurons"]}
 
 
 def record(env: Mapping[str, str]) -> Any:

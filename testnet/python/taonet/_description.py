@@ -169,8 +169,9 @@ def override(description: dict[str, Any], path: str, value: Any) -> None:
         elif not isinstance(place, dict):
             raise invalid(f"the override {path} treats a single value as a table", "End the path at that value.")
         elif not is_last:
-            # A missing step is created: as a list for these four keys of a network file, and as a table otherwise.
-            place = place.setdefault(key, [] if key in ("subnet", "account", "validators", "miners") else {})
+            # A missing step is created: as a list for these keys of a network file, and as a table otherwise.
+            is_list = key in ("subnet", "service", "account", "validators", "miners")
+            place = place.setdefault(key, [] if is_list else {})
         elif value is not None:
             place[key] = value
         elif place.pop(key, None) is None:

@@ -78,6 +78,9 @@ def inherited(added: Mapping[str, str] | None) -> dict[str, str]:
 
     # `python3` in a command is the Python of this test, also if its environment is not activated.
     own["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
+
+    # These win over the network file's `env`.
+    own["TAONET_TEST_VARIABLES"] = ",".join(added or {})
     return own | dict(added or {})
 
 

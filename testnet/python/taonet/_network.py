@@ -98,7 +98,8 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         self._env, self._folder = env, Path(folder).absolute()
         self._dir = Path(record["dir"])
         self._nodes: dict[str, str] = {node["name"]: node["uri"] for node in record["nodes"]}
-        # The neurons that may crash, and those that were killed after their crash.
+        self._services: list[str] = [service["name"] for service in record["services"]]
+        # The programs that may crash, and those that were killed after their crash.
         self._may_crash: set[str] = set()
         self._killed: set[str] = set()
         self._saved: Saved | None = None
@@ -216,24 +217,24 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         return self._call(["explain", "epoch", "--netuid", netuid, "--mechanism", mechanism])
 
     def kill(self, *names: str) -> None:
-        """Kills nodes or neurons. This does not fail the test, and neither does an earlier crash of these neurons."""
+        """Kills nodes, services or neurons. This does not fail the test, and neither does their earlier crash."""
         names = self._processes(names)
         now = self._states()
-        ended = {name for name in names if name in self._neurons and now.get(name) in ("stopped", "killed")}
+        ended = {name for name in names if name not in self._nodes and now.get(name) in ("stopped", "killed")}
         self._killed |= ended
         if not ended or ended != set(names):
             self.run("kill", *(name for name in names if name not in ended))
 
     def pause(self, *names: str) -> None:
-        """Pauses nodes or neurons; their connections stay open."""
+        """Pauses nodes, services or neurons; their connections stay open."""
         self.run("pause", *self._processes(names))
 
     def resume(self, *names: str) -> None:
-        """Resumes paused nodes or neurons."""
+        """Resumes paused nodes, services or neurons."""
         self.run("resume", *self._processes(names))
 
     def restart(self, *names: str, timeout: Duration | None = None) -> None:
-        """Restarts nodes or neurons, and waits until miners serve. Edits to code apply; edits to `command` do not."""
+        """Restarts nodes, services or neurons, and waits for them. Edits to code, `command` and `env` apply."""
         names = self._processes(names)
         self._killed -= self._killed if "all" in names else set(names)
         self._wait(["restart", *names], timeout, f"{', '.join(names)} to restart")
@@ -333,7 +334,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
             self._read_members()
 
     def may_crash(self, *names: str) -> None:
-        self._may_crash.update(list(map(self._known, self._processes(names))))
+        self._may_crash.update(list(map(self._service_or_neuron, self._processes(names))))
 
     def crashed(self) -> list[str]:
         if self._is_down:
@@ -342,8 +343,17 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         return list(dict.fromkeys(ended + [one["name"] for one in self._ask("troubles")["dead"]]))
 
     def folder(self, name: str) -> Path:
-        """The folder of a node or a neuron. A neuron's contains its log, its wallet, and `home`, its `HOME`."""
-        return self._dir / (name if name in self._nodes else self._known(name))
+        """The folder of a process, with its log. A neuron's also has its wallet, and a program's its `HOME`, `home`."""
+        return self._dir / (name if name in self._nodes else self._service_or_neuron(name))
+
+    def port(self, name: str) -> int:
+        """The `PORT` of a service, or the port of a miner's axon. Both are at 127.0.0.1."""
+        network = record(self._env) or {"services": [], "neurons": []}
+        ports = {one["name"]: one["port"] for one in network["services"]}
+        ports |= {one["name"]: one["axon_port"] for one in network["neurons"] if one["role"] == "miner"}
+        if not ports.get(name):
+            raise TaonetError("NotFound", f"no service or miner {name}", f"Known names: {', '.join(ports):.500}.")
+        return int(ports[name])
 
     def wallet(self, name: str) -> Wallet:
         """A neuron's `bittensor.Wallet`, for SDK 9, 10 or 11. The neuron needs a `command`, which may be `False`.
@@ -410,6 +420,9 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
             own = [one["name"] for one in self._neurons.values() if one["uri"] == f"//{name}//hot"]
             processes += own or [name]
         return tuple(processes)
+
+    def _service_or_neuron(self, name: str) -> str:
+        return name if name in self._services else self._known(name)
 
     def _owner_options(self, name: str, coldkey: str | None) -> list[str]:
         """The options of `net add` for a neuron's owner. As in `register`, a neuron's name stands for its owner."""
@@ -502,7 +515,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         if self._saved is None:
             self._weight_check.reset()
             self.checkpoint(SHARED)
-            may_crash, files = self._may_crash | self._killed, ProgramFiles(**self._ask("files"))
+            may_crash, files = self._may_crash | self._killed, self._snapshot()
             self._saved = Saved(self._states(), dict(self._neurons), may_crash, self.timeout, files)
             return
         saved, now, self.timeout = self._saved, self._states(), self._saved.timeout
@@ -517,6 +530,8 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         states = {name: state for name, state in saved.states.items() if name in saved.neurons}
         if alive := [name for name in states if now[name] in ALIVE]:
             self.run("kill", *alive)
+        if self._services:
+            self._ask("stop_services")
         saved.files.restore()
         self.revert(SHARED)
         shown = self.run("net", "show")
@@ -531,13 +546,26 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
             (self._dir / name / EMPTY_SCORES).unlink(missing_ok=True)
         self._weight_check.reset()
 
+        # A service that had finished, such as a migration, runs again too.
+        if services := [name for name in self._services if saved.states[name] in (*ALIVE, "finished")]:
+            self._restart_shared(services)
+
         # As at the start, a validator's first round finds the miners.
         stale = [name for name, state in states.items() if state in ALIVE]
         for role in ("miner", "validator"):
             if names := [name for name in stale if saved.neurons[name]["role"] == role]:
                 self._restart_shared(names)
-        if paused := [name for name in stale if states[name] == "paused"]:
+        if paused := [name for name in services + stale if saved.states[name] == "paused"]:
             self.pause(*paused)
+
+    def _snapshot(self) -> ProgramFiles:
+        """Copies the programs' files while all of them are paused. That is what a crash would leave."""
+        paused = self._ask("pause")
+        try:
+            return ProgramFiles(**self._ask("files"))
+        finally:
+            if paused:
+                self.run("resume", *paused)
 
     def _restart_shared(self, names: list[str]) -> None:
         """Leaves the timeout to the program, which does not fail a miner whose commitment is on the chain already."""

@@ -27,22 +27,21 @@ def share_options(folder: Path, share: Paths) -> list[str]:
 class ProgramFiles:
     """A snapshot of the folders in which programs save files. The program `taonet` names them.
 
-    All programs share the `common` folders. The `untouched` entries keep their contents: the keys. The `scores` are
-    the files in which validators report theirs.
+    All programs share the `common` folders, and each has one of the `own`. The `untouched` entries keep their
+    contents: the keys. The `scores` are the files in which validators report theirs. No program may run meanwhile.
     """
 
     def __init__(
-        self, snapshot: str, common: list[str], neurons: list[str], untouched: list[str], scores: list[str]
+        self, snapshot: str, common: list[str], own: list[str], untouched: list[str], scores: list[str]
     ) -> None:
         self._common = [Path(folder) for folder in common]
         self._untouched = {Path(entry) for entry in untouched}
         self._scores = {Path(file) for file in scores}
 
-        folders = [*self._common, *map(Path, neurons)]
+        folders = [*self._common, *map(Path, own)]
         self._snapshots = {folder: Path(snapshot, str(number)) for number, folder in enumerate(folders)}
         for folder, saved in self._snapshots.items():
             saved.mkdir(parents=True)
-            make_writable(folder)
             for entry in self._entries(folder):
                 copy(entry, saved / entry.name)
 
@@ -97,13 +96,17 @@ def make_writable(folder: Path) -> None:
 
 
 def copy(source: Path, target: Path) -> None:
-    """Copies a file, a link or a folder. Leaves out sockets and pipes, and what a running program deletes meanwhile."""
-    with suppress(FileNotFoundError):
-        if source.is_symlink():
-            target.symlink_to(os.readlink(source))
-        elif source.is_file():
-            shutil.copy2(source, target)
-        elif source.is_dir():
-            target.mkdir()
-            for entry in source.iterdir():
-                copy(entry, target / entry.name)
+    """Copies a file, a link or a folder, with its mode, which a database may check. Leaves out sockets and pipes."""
+    if source.is_symlink():
+        target.symlink_to(os.readlink(source))
+    elif source.is_file():
+        shutil.copy2(source, target)
+    elif source.is_dir():
+        mode = stat.S_IMODE(source.stat().st_mode)
+        target.mkdir()
+        # A program may have made its folder unreadable.
+        source.chmod(mode | stat.S_IRWXU)
+        for entry in source.iterdir():
+            copy(entry, target / entry.name)
+        source.chmod(mode)
+        target.chmod(mode)

@@ -10,7 +10,7 @@ from ._description import entries, invalid, names_of
 __tracebackhide__ = True
 
 # The keys that concern only processes.
-OF_PROGRAMS = ("isolate", "share", "max_sleep", "sdk", "wait")
+OF_PROGRAMS = ("isolate", "share", "max_sleep", "sdk", "wait", "env", "service", "earns", "start_timeout")
 # The keys of a subnet that concern only built-in validators.
 OF_BUILT_IN = ("timeout_ms", "questions")
 
@@ -22,6 +22,10 @@ def check_overrides(description: Mapping[str, Any], overrides: Mapping[str, Any]
         table = table_at(description, steps)
         if value is None or table is None or steps[-1:] in (["params"], ["market"]):
             continue
+
+        # What lies within these tables concerns only programs too.
+        if steps[:1] == ["service"] or steps[-1:] == ["env"]:
+            key = "env"
 
         # One set of overrides may serve both backends, with a command for one and a function for the other.
         if key == "command" and ".".join([*steps, "function"]) in overrides:

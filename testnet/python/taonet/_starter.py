@@ -107,7 +107,7 @@ class Taonet(Auditor, Driller):
         """Starts a network from a file or a dict, or the built-in one, and waits until its programs are ready.
 
         `file` is looked up in `folder`, and then in the current folder. `options` and `blocks` are passed to
-        `taonet up`. `env` adds environment variables for the programs. `runtime` is a number such as 425, or
+        `taonet up`. `env` sets variables for the programs, and wins over the file's. `runtime` is a number such as 425, or
         `"latest"`.
 
         `params` sets parameters of the network and of all subnets, in the units of `AnyNetwork.params`. It may also be
@@ -117,7 +117,7 @@ class Taonet(Auditor, Driller):
 
         `state` is a file written by `Network.save`. The chain then continues from that state: `file` supplies only the
         programs, `market` supplies only the sellers, and `params`, `runtime` and overrides of the genesis are refused.
-        `may_crash` names neurons that are allowed to crash, even during startup.
+        `may_crash` names neurons and services that are allowed to crash, even during startup.
         With `sync`, nodes flush their writes to disk, as they must to survive a power cut.
         `max_sleep` limits each sleep of your Python programs to this duration.
         `share` lists real files and folders that the programs may use. Relative paths start in the programs' folder.

@@ -2,7 +2,7 @@
 
 Rules:
 1. The networks of a test end with it. Those of a module end with the module, and are reverted between its tests.
-2. A test fails if one of its neurons has crashed or lost its weights, unless the test has said that it may.
+2. A test fails if one of its programs has crashed or lost its weights, unless the test has said that it may.
 3. The report of a failed test has the last lines of every process.
 4. A long wait says what it waits for on the terminal, although pytest captures the output of a test.
 5. A test that uses a fixture is guarded together with all its other fixtures, whichever comes first.
@@ -62,9 +62,9 @@ def taonet(request: pytest.FixtureRequest) -> Iterator[Taonet]:
 def taonet_module(request: pytest.FixtureRequest) -> Iterator[Taonet]:
     """Starts networks that a module's tests share, and resets them before each test.
 
-    A reset reverts the chain, clears faults, and removes added nodes and neurons. Every program is restarted with the
-    files that it had before the first test, and so is every built-in neuron. Functions belong to the test, and keep
-    their state. See [the example](python-recipes.md#one-network-for-several-tests).
+    A reset reverts the chain, clears faults, and removes added nodes and neurons. Every service and every neuron is
+    started again, with the files that it had before the first test. Functions belong to the test, and keep their
+    state. See [the example](python-recipes.md#one-network-for-several-tests).
     """
     with _starter(request) as starter:
         yield starter

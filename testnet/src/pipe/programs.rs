@@ -7,16 +7,18 @@ use serde_json::{Value, json};
 use std::{path::Path, time::Duration};
 use taonet_api::{ApiError, secrets::OF_SDK};
 use taonet_orchestrator::{
-    base::process::stop_all,
+    base::NodeState,
     control::{
         block_driver::Follower,
         waits::{self, wait_report::Awaited},
     },
     disk::{NetworkRecord, NeuronRecord, accounts, isolation},
+    launch::{self, processes, programs},
     observe::{
         crashes,
         failure::after_timeout,
         program_warnings, refused_weights,
+        services::{self, ServiceState},
         shim_problems::{self, ShimProblem},
     },
 };
@@ -24,7 +26,7 @@ use taonet_orchestrator::{
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Ask {
-    /// Makes a block without waiting for weights. Fails if a neuron has crashed, unless it is in `may_crash`.
+    /// Makes a block without waiting for weights. Fails if a program has crashed, unless it is in `may_crash`.
     Follow { may_crash: Vec<String> },
     /// What the network waits for.
     Awaited,
@@ -39,12 +41,16 @@ pub(super) enum Ask {
         /// Whether the caller was waiting for a file.
         awaits_file: bool,
     },
-    /// The error of each program that runs but is dead, by name, and the warnings about the others.
+    /// The errors of crashed services and of neurons that run but are dead, by name, and the warnings about the rest.
     Troubles,
     /// The neurons that have a name, but are not in the network's record.
     Unrecorded,
     /// Where the programs save their files.
     Files,
+    /// Pauses all programs that run, so that their files stand still. Returns their names.
+    Pause,
+    /// Stops the services in order, so that a database leaves no shared memory behind.
+    StopServices,
     /// Stops the programs, which may save files as they end. Returns the warnings about the user's files.
     Finish,
 }
@@ -58,6 +64,7 @@ impl Ask {
         let answer = block_on(async {
             Ok(match self {
                 Ask::Follow { may_crash } => {
+                    services::none_crashed(&mut record, &may_crash)?;
                     crashes::none_ended(&mut record, |neuron| {
                         !neuron.is_killed() && !may_crash.contains(&neuron.name)
                     })?;
@@ -85,10 +92,10 @@ impl Ask {
                     record.unrecorded_neurons().iter().map(|(name, uri)| neuron(name, uri)).collect()
                 }
                 Ask::Files => files(&record),
+                Ask::Pause => pause(&record).into(),
+                Ask::StopServices => launch::services::stop(record.services.iter()).map(|()| Value::Null)?,
                 Ask::Finish => {
-                    let programs = record.neurons.iter().filter(|neuron| isolation::runs_program(neuron));
-                    // `taonet down` follows, and reports a process that does not end.
-                    stop_all(&Vec::from_iter(programs.filter_map(|neuron| neuron.process)));
+                    processes::stop_programs(&record);
                     let changes = isolation::change_warning(&record)?;
                     changes.into_iter().chain(program_warnings::of(&record).await).collect()
                 }
@@ -105,16 +112,23 @@ fn neuron(name: &str, uri: &str) -> Value {
     json!({ "name": name, "hotkey": accounts::account(uri), "uri": path, "sdk": path != uri })
 }
 
+/// Answers [`Ask::Pause`]. A program that ends meanwhile needs no pause.
+fn pause(record: &NetworkRecord) -> Vec<&str> {
+    let running = record.programs().filter(|program| NodeState::of(program.process) == NodeState::Running);
+    running.filter(|program| programs::pause(*program).is_ok()).map(|program| program.name).collect()
+}
+
 /// Answers [`Ask::Files`], with the fields of `ProgramFiles` in Python.
 fn files(record: &NetworkRecord) -> Value {
     let copies = record.folder().isolation();
-    let neurons = record.neurons.iter().map(|neuron| neuron.log.parent());
+    let services = record.services.iter().map(|service| service.log.parent());
+    let own = services.chain(record.neurons.iter().map(|neuron| neuron.log.parent()));
     let keys = record.neurons.iter().map(|neuron| neuron.folder().hotkeys());
 
     json!({
         "snapshot": record.folder().program_snapshot(),
         "common": [copies.home(), copies.workdir()],
-        "neurons": Vec::from_iter(neurons),
+        "own": Vec::from_iter(own),
         "scores": Vec::from_iter(record.neurons.iter().map(NeuronRecord::scores_file)),
         "untouched": Vec::from_iter(keys),
     })
@@ -127,6 +141,12 @@ fn troubles(record: &NetworkRecord) -> Value {
         let remedy = ShimProblem::of(&neuron.folder()).map(|problem| problem.remedy);
         Some(json!({ "name": neuron.name, "sentence": sentence, "remedy": remedy }))
     });
+    let crashed = record.services.iter().filter(|service| ServiceState::of(service) == ServiceState::Crashed);
+    let crashed = crashed.map(|service| {
+        let sentence = services::has_crashed(service).to_detail().sentence;
+        let remedy = ShimProblem::of(&service.folder()).map(|problem| problem.remedy);
+        json!({ "name": service.name, "sentence": sentence, "remedy": remedy })
+    });
     let warnings = record.neurons.iter().filter_map(crashes::warning).chain(shim_problems::warning(record));
-    json!({ "dead": Vec::from_iter(dead), "warnings": Vec::from_iter(warnings) })
+    json!({ "dead": Vec::from_iter(crashed.chain(dead)), "warnings": Vec::from_iter(warnings) })
 }

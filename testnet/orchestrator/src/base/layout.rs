@@ -15,6 +15,7 @@
 
 use std::{
     fs, io,
+    os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
 };
 use taonet_chain::Hash;
@@ -304,6 +305,16 @@ impl NetworkDir {
         self.0.join("max-sleep.hidden")
     }
 
+    /// What the network file gives its programs, besides their commands.
+    pub(crate) fn program_settings(&self) -> PathBuf {
+        self.0.join("programs.json")
+    }
+
+    /// The environment of the `up` that has started the network. It may hold secrets.
+    pub(crate) fn inherited_variables(&self) -> PathBuf {
+        self.0.join(".environment")
+    }
+
     /// The programs' files as the first test of a pytest module found them.
     pub fn program_snapshot(&self) -> PathBuf {
         self.0.join(".program-files")
@@ -415,7 +426,8 @@ impl NodeDir {
     }
 }
 
-/// The folder of a miner or a validator. For a custom program, it is also a wallet of the official SDK.
+/// The folder of a miner, a validator or a service. For a neuron with a custom program, it is also a wallet of the
+/// official SDK.
 pub struct NeuronDir(PathBuf);
 
 impl NeuronDir {
@@ -459,6 +471,11 @@ impl NeuronDir {
     /// The subnet's `weights_version_key` when the validator started.
     pub(crate) fn version_key_at_start(&self) -> PathBuf {
         self.0.join("started.json")
+    }
+
+    /// The folder is that of a service.
+    pub(crate) fn of_service(&self) -> Marker {
+        Marker(self.0.join(".service"))
     }
 
     /// `taonet kill` has ended the process.
@@ -724,6 +741,12 @@ impl ProcessDir {
             || file == NodeDir::at(&folder).database_lock()
             || file == NetworkDir(folder).supervisor_lock()
     }
+}
+
+/// The inode and the change time of a file. A copy of the file has another fingerprint.
+pub(crate) fn fingerprint(file: &Path) -> io::Result<String> {
+    let file = fs::symlink_metadata(file)?;
+    Ok(format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec()))
 }
 
 fn parent(path: &Path) -> PathBuf {

@@ -21,6 +21,6 @@ pub(crate) use errors::{
     failure, failure_with_log, request_failure, stuck, system_failure, tail, unwritable,
 };
 pub(crate) use layout::{
-    HomeDir, IsolationDir, Marker, MarketDir, NetworkDir, NeuronDir, NodeDir, ProcessDir, SHIM,
+    HomeDir, IsolationDir, Marker, MarketDir, NetworkDir, NeuronDir, NodeDir, ProcessDir, SHIM, fingerprint,
 };
 pub(crate) use ports::Ports;

@@ -241,8 +241,8 @@ impl OwnerLock {
 /// If the current process has a supervisor, makes the process end when the supervisor ends. If the process is paused at
 /// that time, it ends as soon as it is resumed.
 pub fn follow_supervisor() {
-    let Some(lock) = env::var_os(SUPERVISOR_VARIABLE) else { return };
-    let Ok(lock) = File::open(lock) else {
+    let Some(path) = env::var_os(SUPERVISOR_VARIABLE).map(PathBuf::from) else { return };
+    let Ok(lock) = File::open(&path) else {
         // The supervisor has ended and removed its folder.
         std::process::exit(1);
     };
@@ -253,9 +253,15 @@ pub fn follow_supervisor() {
             match lock.lock_shared() {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => return eprintln!("failed to watch the supervisor process: {error}"),
-                Ok(()) => return Process::this().signal(Signal::TERM),
+                Ok(()) => break,
             }
         }
+
+        // A killed supervisor has left its environment. Another process of the network may have removed it already.
+        if let Some(dir) = path.parent().filter(|dir| OwnerLock::file(dir) == path) {
+            let _ = fs::remove_file(NetworkDir::at(dir).inherited_variables());
+        }
+        Process::this().signal(Signal::TERM);
     };
     thread::spawn(wait);
 }

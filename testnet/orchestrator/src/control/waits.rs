@@ -9,8 +9,8 @@
 //! weights for a validator.
 //!
 //! Rules:
-//! 1. A wait fails when one of its neurons has crashed. Other commands may pause, kill and restart neurons meanwhile;
-//!    nothing waits for one that is paused or killed.
+//! 1. A wait fails when a service or one of its neurons has crashed. Other commands may pause, kill and restart them
+//!    meanwhile; nothing waits for one that is paused or killed.
 //! 2. It fails at once if a neuron that it needs has lost a thread or a task, and is silent (`watchdog.rs`).
 //! 3. It goes on without a neuron that is *hindered*: a link fault, a partition or a rule of the chain keeps it from
 //!    sending. At a start, a missing permit or a rate limit first gets one epoch to go away.
@@ -21,13 +21,14 @@
 pub(crate) mod block_barrier;
 pub mod epochs;
 pub mod readiness;
+pub(crate) mod services;
 mod slow_epochs;
 pub(crate) mod start_order;
 pub mod wait_report;
 
 use crate::{
-    base::request_failure,
-    disk::{NetworkRecord, NeuronRecord, own_link},
+    base::{request_failure, system_failure},
+    disk::{NetworkRecord, NeuronRecord, ProgramSettings, own_link},
     observe::{
         crashes::first_crash,
         failed_tasks,
@@ -35,6 +36,7 @@ use crate::{
         late_validator,
         neuron_facts::{Hindrance, Look, has_submitted},
         refused_calls, refused_weights,
+        services::none_crashed,
         state::{BLOCKS_TO_SERVE, Facts, Lack, Life, State},
         watchdog, weight_rules,
     },
@@ -48,7 +50,7 @@ use tokio::time::{Instant, sleep};
 /// How long a neuron may take to start working, or to send what a block waits for.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The environment variable whose duration replaces [`TIMEOUT`].
+/// The environment variable whose duration replaces [`TIMEOUT`] and the network file's `start_timeout`.
 pub(crate) const TIMEOUT_VARIABLE: &str = "TAONET_NEURON_TIMEOUT";
 
 /// The value of that variable which an error suggests, unless the limit is that high already.
@@ -138,7 +140,10 @@ impl Pending {
 pub(crate) fn time_limit(record: &NetworkRecord, goal: Goal) -> Result<Duration, ApiError> {
     let invalid = |error| ApiError::invalid(format!("{TIMEOUT_VARIABLE}: {error}"), "Example: 5min");
     let chosen = env::var(TIMEOUT_VARIABLE).ok().map(|text| values::millis(&text, None)).transpose();
-    let limit = chosen.map_err(invalid)?.map_or(TIMEOUT, Duration::from_millis);
+    let chosen = chosen.map_err(invalid)?.map(Duration::from_millis);
+    let of_file = ProgramSettings::read(record)
+        .map_err(|error| system_failure("failed to read start_timeout", &error))?;
+    let limit = chosen.or(of_file.start_timeout).unwrap_or(TIMEOUT);
 
     let programs =
         record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle()).count();
@@ -154,8 +159,10 @@ pub fn stretched_for_start(record: &NetworkRecord, limit: Duration) -> Duration 
         lost.max().unwrap_or_default()
     };
 
-    // The miners start together, and the validators after them.
-    stretched(limit, most_lost(false) + most_lost(true))
+    // The services start one by one, then all miners, and then all validators.
+    let services =
+        record.services.iter().filter_map(|service| Some(service.process?.time_without_processor()));
+    stretched(limit, services.sum::<Duration>() + most_lost(false) + most_lost(true))
 }
 
 /// A time limit in which the `lost` time does not count (rule 4).
@@ -185,7 +192,11 @@ pub(crate) async fn until(
     pending: Vec<Pending>,
     round_done: impl FnMut(&[Pending], Option<&str>),
 ) -> Result<Vec<String>, Diagnosis> {
-    refused_weights::warn_during(&record.clone(), poll(client, record, goal, pending, round_done)).await
+    let waited =
+        refused_weights::warn_during(&record.clone(), poll(client, record, goal, pending, round_done)).await;
+    // A neuron may have failed because it has lost a service.
+    none_crashed(record, &[])?;
+    waited
 }
 
 /// The loop of [`until`].
@@ -223,6 +234,7 @@ async fn poll(
             }
         }
 
+        none_crashed(record, &[])?;
         if let Some(crash) = first_crash(record, counts) {
             return Err(crash);
         }

@@ -10,9 +10,10 @@ mod settings;
 mod storage;
 
 pub use keys::{accounts, names};
-pub use programs::{isolation, proxy, sdk, shim, user_home, wallet};
+pub use programs::{inherited::Inherited, isolation, proxy, sdk, shim, user_home, wallet};
 pub use records::{
     named_networks,
+    programs::{Program, ServiceRecord},
     record::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord, SCHEMA},
     record_cache,
     turn::Turn,
@@ -25,7 +26,7 @@ pub use settings::{
 };
 pub use storage::{folders::check_name, syncs, trash};
 
-pub(crate) use programs::{imports, logging_folder, sleeps};
+pub(crate) use programs::{imports, logging_folder, program_settings::ProgramSettings, sleeps};
 pub(crate) use records::{genesis_summary::GenesisSummary, process_manager::ProcessManager};
 pub(crate) use settings::{
     block_hold::{Held, chosen_mode, last_branch, store_last_branch},

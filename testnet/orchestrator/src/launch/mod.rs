@@ -19,15 +19,19 @@
 //! | `TAONET_CA` | the certificate of the nodes, if they use TLS |
 //!
 //! Custom programs also get a wallet (`wallet.rs`), a home in which it is found (`user_home.rs`), and the environment
-//! variables of the official SDK (`sdk.rs`).
+//! variables of the official SDK (`sdk.rs`). [`services`] are custom programs that are no neurons, and
+//! [`variables`] has what the network file sets for both.
 
 pub mod neuron_ports;
 pub mod neurons;
 pub mod nodes;
 pub mod plan;
 pub mod processes;
+pub mod programs;
+pub mod services;
 #[cfg(test)]
 mod tests;
+pub mod variables;
 pub mod wrapper;
 
 pub use plan::{Options, limits::MAX_NODES};

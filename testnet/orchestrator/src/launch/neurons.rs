@@ -21,34 +21,29 @@
 //!    `see-3`. In every eighth round, the validators pay for their queries as customers do.
 //! 3. The hotkey of the neuron `NAME` has the URI `//NAME`. Its coldkey is a development account.
 
-use super::{neuron_ports, processes::taonet, wrapper};
+use super::{
+    neuron_ports,
+    processes::taonet,
+    programs,
+    variables::{self, Owner},
+};
 use crate::{
     base::{
-        NeuronDir, Ports, Process, ProcessDir, failure, key, not_running,
-        process::{stop_all, wait_until},
+        NeuronDir, Ports, Process, failure, fingerprint, key, not_running, process::stop_all,
         request_failure, stuck, system_failure, unwritable,
     },
     disk::{
-        NetworkRecord, NeuronRecord, NodeRecord, OwnLink,
-        isolation::{self, common_home, workdir},
-        logging_folder, proxy, sdk, shim, syncs, user_home, wallet,
+        Inherited, NetworkRecord, NeuronRecord, NodeRecord, OwnLink, Program, isolation, logging_folder, sdk,
+        sleeps, syncs, wallet,
     },
     observe::{
         connect_to, cut_off_last, leading_node,
         on_chain::{self, next_nonce},
-        shim_problems, version_key,
+        version_key,
     },
 };
-use rustix::process::Signal;
-use std::{
-    collections::BTreeMap,
-    env,
-    ffi::OsString,
-    fs, io,
-    os::unix::fs::MetadataExt,
-    path::{Path, PathBuf},
-};
-use taonet_api::{ApiError, Client, client::Access, network_id::NetworkId};
+use std::{collections::BTreeMap, ffi::OsString, fs, io, path::Path, process::Command};
+use taonet_api::{ApiError, Client, network_id::NetworkId};
 use taonet_chain::{
     Genesis, Keypair,
     genesis::{
@@ -131,7 +126,8 @@ pub(crate) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
             let program = miner.command.clone();
             let plain = neuron(&miner.name, uris(&miner.name, &miner.coldkey)?, netuid, NeuronRole::Miner)?;
             let sdk = sdk::stated(miner.sdk, miner.command.as_deref(), miner.is_awaited());
-            all.push(NeuronRecord { method, policy, program, sdk, ..plain });
+            let may_earn_nothing = miner.earns == Some(false);
+            all.push(NeuronRecord { method, policy, program, sdk, may_earn_nothing, ..plain });
         }
     }
 
@@ -215,11 +211,9 @@ pub(crate) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
     Ok(NeuronRecord { scores: port.map(|port| format!("http://127.0.0.1:{port}/scores")), ..neuron })
 }
 
-/// Computes a fingerprint of a custom program's folder from the inode and the change time of one file. A copy of the
-/// folder has a different fingerprint.
+/// The fingerprint of a custom program's folder. A copy of the folder has another.
 fn origin(neuron: &NeuronRecord) -> io::Result<String> {
-    let file = fs::symlink_metadata(neuron.folder().public_coldkey())?;
-    Ok(format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec()))
+    fingerprint(&neuron.folder().public_coldkey())
 }
 
 /// Whether the neuron is built in, or its command was stored in this very folder. A command in a copied folder may come
@@ -239,18 +233,21 @@ pub(crate) fn start(network: &NetworkRecord, index: usize) -> io::Result<Option<
     folder.finished().clear()?;
     folder.opened_wallet().clear()?;
 
-    let mut command = command(network, index)?;
-    command.env("TAONET_NETWORK", &network.id).envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
-    if network.neurons[index].program.is_none() {
+    let neuron = &network.neurons[index];
+    let inherited = Inherited::of(&network.folder())?;
+    let mut command = command(network, index, &inherited)?;
+    programs::name_network(&mut command, network);
+    if neuron.program.is_none() {
         command.envs(NetworkId::of(&network.dir).map(|id| (NetworkId::VARIABLE, id.to_string())));
     }
-    Process::start(&mut command, &network.neurons[index].log).map(Some)
+    variables::give(&mut command, network, Owner::Neuron(neuron), &inherited)?;
+    Process::start(&mut command, &neuron.log).map(Some)
 }
 
-/// Builds the command that runs a neuron. Built-in neurons and custom programs get their settings from the same
-/// environment variables. The list of nodes is rotated for each neuron, to spread the load. Nodes that are
-/// cut off come last.
-pub(crate) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::process::Command> {
+/// Builds the command that runs a neuron, without the variables of [`variables::give`]. Built-in neurons and custom
+/// programs get their settings from the same environment variables. The list of nodes is rotated for each neuron, to
+/// spread the load. Nodes that are cut off come last.
+pub(crate) fn command(network: &NetworkRecord, index: usize, inherited: &Inherited) -> io::Result<Command> {
     let neuron = network.neurons.get(index).ok_or(io::ErrorKind::NotFound)?;
     let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));
     let nodes = cut_off_last(network, from.iter().chain(before));
@@ -259,36 +256,24 @@ pub(crate) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
         let (common, access) = node.api_access();
         (own.rpc(node).unwrap_or(common), access)
     };
-    let (rpc, access): (Vec<String>, Vec<Access>) = nodes.into_iter().map(api_access).unzip();
-    // One token and one certificate are enough, because all nodes of a network share them.
-    let access = access.into_iter().next().unwrap_or_default();
-    let dir = neuron.log.parent().ok_or(io::ErrorKind::NotFound)?;
 
-    let mut command = taonet(network)?;
-    match &neuron.program {
-        Some(program) => {
-            if let Some(path) = path_with(Path::new(command.get_program())) {
-                command.env("PATH", path);
-            }
-            let copies = network.folder().isolation();
-            let workdir = workdir::of(&copies, &neuron.workdir)?;
-            workdir::confine(&mut command, &copies, neuron)?;
-            command.envs(common_home::environment(&copies));
-            logging_folder::create(dir)?;
-            user_home::prepare(network, neuron)?;
-            shim_problems::reset(&neuron.folder())?;
-            command
-                .env(wrapper::DIR_VARIABLE, dir)
-                .envs(shim::environment(network, std::slice::from_ref(neuron))?);
-            command.envs(proxy::environment(network));
-            // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program
-            // signs with the neuron's key.
-            command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
-            command.env("TAONET_SCORES_FILE", neuron.scores_file());
-            command.envs(sdk::environment(network, neuron)).arg("wrap").arg(workdir).arg(program)
-        }
-        None => command.arg(neuron.role().unwrap_or(NeuronRole::Miner).name()),
+    let mut command = if let Some(text) = &neuron.program {
+        // `taonet start` also runs the empty command.
+        let NeuronRecord { name, workdir, process, log, .. } = neuron;
+        let program = Program { name, command: text, workdir, process: *process, log };
+
+        let mut command = programs::command(network, program, std::slice::from_ref(neuron), inherited)?;
+        command.env("TAONET_SCORES_FILE", neuron.scores_file());
+        command
+            .envs(sdk::environment(network, neuron, inherited))
+            .envs(sleeps::of_neuron(neuron, inherited)?);
+        command
+    } else {
+        let mut command = taonet(network)?;
+        command.arg(neuron.role().unwrap_or(NeuronRole::Miner).name());
+        command
     };
+    command.envs(programs::api_variables(nodes.into_iter().map(api_access)));
 
     let scores =
         neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
@@ -296,13 +281,9 @@ pub(crate) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
     let listen_port = if neuron.is_miner() { neuron.axon_port } else { None };
     let listen = listen_port.map(|port| format!("127.0.0.1:{port}"));
 
-    let settings: [(&str, Option<OsString>); 12] = [
-        ("TAONET_RPC", Some(rpc.join(",").into())),
+    let settings: [(&str, Option<OsString>); 8] = [
         ("TAONET_KEY_FILE", Some(key.into())),
         ("TAONET_NETUID", Some(neuron.netuid.to_string().into())),
-        ("TAONET_TOKEN", access.token.map(Into::into)),
-        ("TAONET_CA", access.ca.map(Into::into)),
-        ("TAONET_INSECURE", access.insecure.then(|| "true".into())),
         ("TAONET_LISTEN", listen.map(Into::into)),
         ("TAONET_METHOD", neuron.method.as_ref().map(Into::into)),
         ("TAONET_POLICY", neuron.policy.as_ref().map(Into::into)),
@@ -315,23 +296,8 @@ pub(crate) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
     Ok(command)
 }
 
-/// Adds the folder of this program to `PATH`, so that a custom program can call `taonet`. If that folder belongs to a
-/// Python virtual environment, the program also finds that environment's Python.
-fn path_with(taonet: &Path) -> Option<OsString> {
-    let folder = std::path::absolute(taonet.parent()?).ok()?;
-    let mut all: Vec<PathBuf> = env::split_paths(&env::var_os("PATH").unwrap_or_default()).collect();
-    if !all.contains(&folder) {
-        all.insert(0, folder);
-    }
-    env::join_paths(all).ok()
-}
-
-/// Sends `signal` to a built-in neuron. For a custom program, sends the signal `to_wrapper` to the wrapper instead.
-fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Process, ApiError> {
-    let process =
-        neuron.process.filter(Process::is_running).ok_or_else(|| not_running(&neuron.name, &neuron.log))?;
-    process.signal(if neuron.program.is_some() { to_wrapper } else { signal });
-    Ok(process)
+fn running_process(neuron: &NeuronRecord) -> Result<Process, ApiError> {
+    neuron.process.filter(Process::is_running).ok_or_else(|| not_running(&neuron.name, &neuron.log))
 }
 
 /// Marks a neuron as restarting for as long as the returned file is open. The mark is a lock on that file, so it
@@ -349,12 +315,13 @@ fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
 /// # Errors
 /// Fails if the neuron is not running, or does not end.
 pub fn kill(neuron: &NeuronRecord) -> Result<(), ApiError> {
+    if let Some(program) = neuron.as_program() {
+        return programs::kill(program);
+    }
+
     // Mark it first, so that a command which waits for the neuron does not take its end for a crash.
     neuron.folder().killed().set().map_err(unwritable)?;
-    let process = send(neuron, Signal::KILL, Signal::USR2)?;
-    // A paused wrapper handles the signal only once it is resumed.
-    process.signal(Signal::CONT);
-    if wait_until(|| !process.is_running()) { Ok(()) } else { Err(stuck(&neuron.name, &neuron.log)) }
+    if running_process(neuron)?.kill() { Ok(()) } else { Err(stuck(&neuron.name, &neuron.log)) }
 }
 
 /// Pauses a neuron; its connections stay open.
@@ -362,18 +329,10 @@ pub fn kill(neuron: &NeuronRecord) -> Result<(), ApiError> {
 /// # Errors
 /// Fails if the neuron is not running.
 pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
-    let is_paused = || neuron.process.is_some_and(|process| process.is_paused());
-    // Do not signal a wrapper that is already paused. The signal would stay pending, and would pause the wrapper again
-    // right after it is resumed.
-    if !is_paused() {
-        // The signal would kill a wrapper that has only just started. It sets this mark once it handles signals.
-        if neuron.program.is_some() {
-            let mark = ProcessDir::orphan_note(&neuron.log);
-            wait_until(|| mark.exists() || !neuron.process.is_some_and(|process| process.is_running()));
-        }
-        send(neuron, Signal::STOP, Signal::USR1)?;
+    if let Some(program) = neuron.as_program() {
+        return programs::pause(program);
     }
-    if wait_until(is_paused) { Ok(()) } else { Err(not_running(&neuron.name, &neuron.log)) }
+    if running_process(neuron)?.pause() { Ok(()) } else { Err(not_running(&neuron.name, &neuron.log)) }
 }
 
 /// Stops a neuron if it runs, and starts it again. Returns a client for a running node, and the nonce that the neuron's
@@ -412,8 +371,11 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
     let none = || request_failure(ApiError::not_found("no node is running", &network.how_to_resume()));
     let client = connect_to(node.ok_or_else(none)?).await.map_err(request_failure)?;
 
-    // If the copy is too large, the old process keeps running.
-    isolation::check(network, neuron)?;
+    // If the copy is too large, or a variable has no value, the old process keeps running.
+    variables::look_up_uids(network).await?;
+    let neuron = &network.neurons[index];
+    isolation::check(network, neuron.as_program())?;
+    variables::check(network, Owner::Neuron(neuron))?;
 
     // A custom program always has ports of its own. A built-in neuron has them only after a fault.
     if isolation::runs_program(neuron) || OwnLink::of(neuron).is_some() {

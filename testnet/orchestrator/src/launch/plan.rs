@@ -216,9 +216,9 @@ impl Options {
         // A command from `programs` overrides that of the description.
         for neuron in &mut all {
             neuron.program = self.programs.get(&neuron.name).or(neuron.program.as_ref()).cloned();
+            neuron.has_typed_command = self.programs.contains_key(&neuron.name);
             if neuron.program.is_some() {
-                let folder =
-                    if self.programs.contains_key(&neuron.name) { Path::new(".") } else { &self.folder };
+                let folder = if neuron.has_typed_command { Path::new(".") } else { &self.folder };
                 neuron.workdir =
                     folder.canonicalize().map_err(|error| format!("{}: {error}", folder.display()))?;
             }
@@ -448,6 +448,7 @@ fn write(
         genesis: genesis.hash().to_string(),
         supervisor: None,
         slot_ms: genesis.timing().slot_ms,
+        services: Vec::new(),
         neurons,
         binary: options.binary.clone(),
         accounts: accounts(genesis, options)?,

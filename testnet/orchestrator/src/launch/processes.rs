@@ -5,7 +5,7 @@ use crate::{
         Process,
         process::{OwnerLock, SUPERVISOR_VARIABLE, Writers, open_files, pid_files::OrphanMark, stop_all},
     },
-    disk::{NetworkRecord, ProcessManager, user_home},
+    disk::{Inherited, NetworkRecord, ProcessManager, user_home},
 };
 use std::{env, io, path::PathBuf, process::Command};
 
@@ -26,6 +26,10 @@ pub fn taonet(network: &NetworkRecord) -> io::Result<Command> {
 /// Stops all processes of the network, and returns any processes that are still running afterwards.
 pub fn stop(record: &mut NetworkRecord) -> Vec<Process> {
     ProcessManager::of(record).find();
+    // Without services, nothing depends on the order, so all processes stop at once.
+    if !record.services.is_empty() {
+        stop_programs(record);
+    }
     let stuck = stop_all(&record.processes());
 
     // Also stop any other process that writes to the logs: the page, the market's sellers, and what is left of a
@@ -40,5 +44,15 @@ pub fn stop(record: &mut NetworkRecord) -> Vec<Process> {
     for home in user_home::all(record) {
         user_home::unlink(&home);
     }
+    Inherited::remove_or_warn(&record.folder());
     left
+}
+
+/// Stops the commands of the neurons, and then the services in the reverse order of their start. What does not end is
+/// left for [`stop`], which reports it.
+pub fn stop_programs(record: &NetworkRecord) {
+    stop_all(&Vec::from_iter(record.neurons.iter().filter_map(|neuron| neuron.as_program()?.process)));
+    for service in record.services.iter().rev() {
+        stop_all(service.process.as_slice());
+    }
 }

@@ -1,6 +1,6 @@
 //! The process that runs a custom program and passes signals on to it.
 //!
-//! `neurons::command` builds the wrapper's command line and environment, and `neurons.rs` sends the signals. The
+//! `programs.rs` builds the wrapper's command line and environment, and sends the signals. The
 //! process in a neuron's record is the wrapper, not the program. Both write to the neuron's log, and `failure.rs` finds
 //! the end of a run there by `ENDED`. `dir` is the neuron's folder; without one, the wrapper only runs the command.
 //!
@@ -24,7 +24,7 @@ use crate::{
         NeuronDir, Process,
         process::{open_files, pid_files::OrphanMark},
     },
-    disk::{sleeps, user_home, wallet::Watch},
+    disk::{user_home, wallet::Watch},
     observe::{
         exit_reason::ENDED,
         shim_problems::{self, ShimProblem},
@@ -53,6 +53,9 @@ use tokio::{
 
 /// The environment variable that gives the wrapper the folder of its neuron.
 pub(crate) const DIR_VARIABLE: &str = "TAONET_NEURON_DIR";
+
+/// Begins the names of the variables that only the program gets, without this beginning.
+pub(crate) const FOR_PROGRAM: &str = "TAONET_FOR_PROGRAM_";
 
 /// How often the wrapper looks at [`NeuronDir::start_lock`].
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -141,11 +144,15 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     let mut shell = terminal::shell(command);
     shell
         .envs(dir.map(|dir| (watchdog::NOTE_VARIABLE, NeuronDir::at(dir).failure_note())))
-        .envs(dir.map(sleeps::environment).transpose()?.unwrap_or_default())
         .envs(home.iter().map(|home| ("HOME", home)))
         .env_remove(DIR_VARIABLE)
         .env_remove(open_files::VARIABLE)
         .current_dir(folder);
+    for (marked, value) in env::vars_os() {
+        if let Some(name) = marked.to_str().and_then(|marked| marked.strip_prefix(FOR_PROGRAM)) {
+            shell.env(name, value).env_remove(&marked);
+        }
+    }
 
     // This file tells other commands that processes of the program may outlive a killed wrapper.
     let orphan_mark = match env::var_os(logging::LOG_FILE_VARIABLE) {

@@ -67,6 +67,14 @@ impl Members<'_> {
             return Err(ApiError::not_found(sentence, &format!("Specify one of: {}", known.join(" "))));
         }
 
+        if let Some(service) =
+            self.record.services.iter().find(|service| names.contains(&service.name.as_str()))
+        {
+            let name = &service.name;
+            let sentence = format!("{name} is a service, and only the network file adds and removes those");
+            return Err(ApiError::invalid(sentence, &format!("Stop it with `taonet kill {name}`.")));
+        }
+
         if self.record.nodes.iter().all(|node| names.contains(&node.name.as_str())) {
             let remedy = "Add another node first with `taonet net add --authority`, or delete the network \
                 with `taonet down`.";

@@ -25,14 +25,17 @@
 //! # }
 //! ```
 
+mod edits;
 mod members;
 mod remote;
 mod restore;
 mod resume;
 mod running;
+mod services;
 mod start;
 pub mod state;
 
+pub use edits::apply_edits;
 pub use members::{
     AddedNeuron, Members, NewNeuron, deregistration, elections::Election, loopback::accept_loopback,
 };
@@ -40,6 +43,7 @@ pub use remote::{P2P_PORT, RPC_PORT, export, guest_node, hosts, kubernetes, loca
 pub use restore::restore;
 pub use resume::resume;
 pub use running::{Running, Started};
+pub use services::start_services;
 pub use start::{NewNetwork, start, start_showing, title, with_early_blocks};
 
 pub(crate) use start::{start_temporary, start_with};

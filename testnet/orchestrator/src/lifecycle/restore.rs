@@ -19,6 +19,7 @@ use crate::{
     launch::{
         MAX_NEURON_PROCESSES, Options,
         plan::{assignment::Programs, planning_error},
+        services,
     },
     observe::failure,
 };
@@ -87,6 +88,7 @@ pub async fn restore(
         .map_err(unwritable)
         .and_then(|()| share(&dir, opening))
         .and_then(|()| file.write(&dir, &id, options, &mut ports))
+        .and_then(|mut record| services::assign(&mut record, options, &mut ports).map(|()| record))
         .and_then(|record| Running::own(record, options, false));
     let mut running = made.inspect_err(|_| drop(ownership::remove_network(&dir)))?;
     drop(lock);

@@ -1,9 +1,9 @@
 //! Resumes a network that was kept.
 //!
 //! With the network's lock (its *turn*), `resume` updates the programs and ports (`prepare`), takes charge of a stopped
-//! network, and starts the nodes. It then releases the lock, and starts the neurons. `restore.rs` uses the last three
-//! steps too. `neurons::is_trusted` is false for a custom program whose folder was copied, and `Ports::reserve` keeps a
-//! port if it is still free.
+//! network, and starts the nodes. It then releases the lock, and starts the services and the neurons. `restore.rs` uses
+//! the last three steps too. `neurons::is_trusted` is false for a custom program whose folder was copied, and
+//! `Ports::reserve` keeps a port if it is still free.
 //!
 //! Rules:
 //! 1. A resumed network keeps its ports, unless other programs have taken them.
@@ -12,6 +12,7 @@
 
 use super::{
     running::{Running, Started},
+    services::start_ended as start_ended_services,
     start::apply_setup,
 };
 use crate::{
@@ -29,6 +30,7 @@ use crate::{
             assignment::{self, Programs},
             nodes::rebuild_deleted_nodes,
         },
+        services,
     },
     observe::{Health, Node, connect_to, node},
 };
@@ -92,6 +94,7 @@ pub(super) async fn start_ended(
 
     // Release the lock before waiting for the user's programs, which may run commands that need it.
     drop(turn);
+    start_ended_services(record, finished_too, screen).await?;
     start_ended_neurons(record, &nodes, finished_too, screen).await?;
     Ok((nodes, agreement))
 }
@@ -114,6 +117,9 @@ fn prepare(
 
     // Rewrite the folder of each neuron that gets another program, or whose folder is a copy.
     let mut changed = programs.described;
+    for (index, new) in &changed {
+        record.neurons[*index].has_typed_command = new.has_typed_command;
+    }
     changed.retain(|index, new| {
         !assignment::is_same(&record.neurons[*index], new) || !neurons::is_trusted(&record.neurons[*index])
     });
@@ -135,6 +141,7 @@ fn prepare(
 
     // The programs and ports of a running network cannot change.
     if record.is_running() {
+        services::check_unchanged(record, options)?;
         let Some(neuron) = changed.values().next() else { return Ok(()) };
         let sentence =
             format!("{} is already running with a different program for {}", record.id, neuron.name);
@@ -143,6 +150,7 @@ fn prepare(
 
     rebuild_deleted_nodes(record).map_err(unwritable)?;
     plan::nodes::move_to_free_ports(&mut record.nodes, sdk_port, ports).map_err(unwritable)?;
+    services::assign(record, options, ports)?;
     for (index, neuron) in record.neurons.iter_mut().enumerate() {
         if let Some(new) = changed.remove(&index) {
             let is_awaited = !neuron.folder().not_awaited().is_set() && options.waits_for(&new);

@@ -2,7 +2,7 @@
 
 use crate::{
     base::{Process, process::OwnerLock, screen::wrapping::print_even_if_quiet, unwritable},
-    disk::{NetworkRecord, syncs, trash},
+    disk::{Inherited, NetworkRecord, syncs, trash},
     launch::{Options, processes},
     observe::Node,
 };
@@ -44,6 +44,7 @@ impl Running {
         record.supervisor = (!options.detached).then(Process::this);
 
         let network = Running { record, lock, keep_folder };
+        Inherited::store(&network.record.folder()).map_err(unwritable)?;
         network.record.write().map_err(unwritable).map(|()| network)
     }
 

@@ -1,8 +1,11 @@
-//! Starts a new network: writes its folder, starts its nodes, and then its neurons. Read `start_with` first.
+//! Starts a new network: writes its folder, and starts its nodes, services and neurons. Read `start_with` first.
 
 mod first_blocks;
 
-use super::running::{Running, Started};
+use super::{
+    running::{Running, Started},
+    services::start_ended,
+};
 use crate::{
     base::{Ports, Process, Screen, process::OwnerLock, request_failure, system_failure, unwritable},
     control::{
@@ -10,7 +13,7 @@ use crate::{
         waits::{readiness, start_order, wait_report},
     },
     disk::{
-        Home, NetworkRecord, NeuronRecord, isolation,
+        Home, Inherited, NetworkRecord, NeuronRecord, ProgramSettings, isolation,
         named_networks::Named,
         ownership,
         sharing::{self, Opening},
@@ -19,6 +22,7 @@ use crate::{
     launch::{
         Options, neuron_ports, neurons, nodes,
         plan::{self, planning_error},
+        services, variables,
     },
     observe::{Node, failure, node, weight_rules},
 };
@@ -127,13 +131,16 @@ pub(crate) async fn start_with(
         apply_setup(record, options)?;
         neuron_ports::open_all(record).await?;
 
-        if !runs_neurons(record) {
+        if !runs_more_than_nodes(record) {
             return Ok(network);
         }
 
-        if record.neurons.iter().any(isolation::runs_program) {
+        // Starting the services also prepares the files of all programs.
+        start_ended(record, true, screen).await.map_err(|error| failure::with_kept_logs(record, error))?;
+        if record.services.is_empty() && record.neurons.iter().any(isolation::runs_program) {
             isolation::prepare(record)?;
         }
+        variables::look_up_uids(record).await?;
 
         // A scenario makes the blocks of a held network, and each block waits for the programs.
         let held_back =
@@ -172,9 +179,12 @@ pub(crate) async fn start_with(
     }
 }
 
-/// Stores the limit on the programs' sleeps, and starts the market's sales. A scenario sends those itself.
+/// Stores what the file gives its programs, and starts the market's sales. A scenario sends those itself.
 pub(super) fn apply_setup(record: &NetworkRecord, options: &Options) -> Result<(), ApiError> {
     sleeps::store(record, options.setup.as_ref())?;
+    if let Some(setup) = &options.setup {
+        ProgramSettings::store(record, setup).map_err(unwritable)?;
+    }
     if options.held { Ok(()) } else { sales::start(record, options.setup.as_ref()) }
 }
 
@@ -198,6 +208,7 @@ async fn start_nodes(new: NewNetwork<'_>, screen: &mut Screen) -> Result<(Starte
         let mut ports = Ports::default();
         let mut running = create(new, &mut ports, screen)?;
         isolation::create(&running.record, new.options.files(), new.is_drill)?;
+        services::assign(&mut running.record, new.options, &mut ports)?;
 
         let mut nodes = Vec::new();
         let error = match Box::pin(try_nodes(&mut running.record, &mut nodes, new, screen)).await {
@@ -268,7 +279,7 @@ async fn try_nodes(
     let mut agreement = screen.waiting_for("the first block", agreement).await?;
     let mut mode_set_at = None;
 
-    let mode = if runs_neurons(record) { Production::Interval } else { new.production };
+    let mode = if runs_more_than_nodes(record) { Production::Interval } else { new.production };
 
     // On a fast development network, mine the next blocks instead of waiting for their slots.
     if first_blocks::skips_slots(record, nodes, options).await? {
@@ -300,6 +311,7 @@ fn create(new: NewNetwork<'_>, ports: &mut Ports, screen: &mut Screen) -> Result
     // is killed.
     let lock = Named::write_origin(name, &record.dir)
         .and_then(|()| OwnerLock::take(&record.dir))
+        .and_then(|lock| Inherited::store(&record.folder()).map(|()| lock))
         .and_then(|lock| record.write().map(|()| lock));
     let lock = lock.map_err(unwritable).inspect_err(|_| drop(ownership::remove_network(&record.dir)))?;
 
@@ -307,15 +319,19 @@ fn create(new: NewNetwork<'_>, ports: &mut Ports, screen: &mut Screen) -> Result
     Ok(Running::new(record, Some(lock), false))
 }
 
-fn runs_neurons(record: &NetworkRecord) -> bool {
-    !record.neurons.iter().all(NeuronRecord::is_idle)
+/// Whether anything runs beside the nodes, and so may need blocks to get ready.
+fn runs_more_than_nodes(record: &NetworkRecord) -> bool {
+    !record.services.is_empty() || !record.neurons.iter().all(NeuronRecord::is_idle)
 }
 
 /// Starts all neurons.
 fn start_neurons(record: &mut NetworkRecord) -> Result<(), ApiError> {
     let system = |error| system_failure("failed to start a neuron", &error);
     for index in 0..record.neurons.len() {
-        record.neurons[index].process = neurons::start(record, index).map_err(system)?;
+        // A service may have added a neuron.
+        if !record.neurons[index].is_running() {
+            record.neurons[index].process = neurons::start(record, index).map_err(system)?;
+        }
     }
     record.write().map_err(system)
 }

@@ -370,6 +370,7 @@ impl StateFile {
             supervisor: None,
             slot_ms: genesis.timing().slot_ms,
             nodes,
+            services: Vec::new(),
             accounts: description.accounts,
         };
         record.add_names(description.names).map_err(unwritable).map(|()| record)

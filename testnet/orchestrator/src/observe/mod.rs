@@ -3,9 +3,11 @@
 //! It may connect to nodes, wait for their answers, and keep notes of what it has seen. It starts no node or neuron,
 //! and tells no node to do anything.
 
+pub(crate) mod excuses;
 mod logs;
 mod neurons;
 mod nodes;
+pub mod services;
 mod weights;
 
 pub use logs::{exit_reason, failure};

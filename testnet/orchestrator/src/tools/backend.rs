@@ -26,8 +26,8 @@ use crate::{
         Pace, TimeControl, allow_until, node_links, pace,
         waits::{self, Goal, Pending, block_barrier},
     },
-    disk::{Faults, Home, NodeRecord, links::Change, sdk, wallet},
-    launch::{Options, nodes},
+    disk::{Faults, Home, Inherited, NodeRecord, links::Change, sdk, wallet},
+    launch::{Options, nodes, variables},
     lifecycle::{Running, Started, start_temporary},
     observe::{Health, Node, failure::with_kept_logs},
 };
@@ -88,6 +88,7 @@ pub fn check(checked: &Checked) -> Result<(), HarnessError> {
     scenario::read::lints::check_folders(&checked.file)?;
 
     let options = Options { held: true, ..Options::of(checked.scenario.setup()) };
+    variables::check_file(&checked.file, &checked.scenario.setup(), &Inherited::of_caller())?;
     options.check_processes().map_err(HarnessError::backend)?;
     options.check_count().map_err(HarnessError::backend)
 }

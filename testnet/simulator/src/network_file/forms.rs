@@ -58,13 +58,24 @@ pub(super) fn command<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Strin
     }
 }
 
-pub(super) fn max_sleep<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Duration>, D::Error> {
+/// A duration as it is written. A bare number gets its error from the parser of durations.
+fn duration_text<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
     let value = toml::Value::deserialize(from)?;
-    let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    SubnetSpec::read_max_sleep(&text).map(Some).map_err(de::Error::custom)
+    Ok(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
 }
 
-pub(super) fn write_max_sleep<S: Serializer>(time: &Option<Duration>, to: S) -> Result<S::Ok, S::Error> {
+pub(super) fn max_sleep<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Duration>, D::Error> {
+    SubnetSpec::read_max_sleep(&duration_text(from)?).map(Some).map_err(de::Error::custom)
+}
+
+pub(crate) fn start_timeout<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Duration>, D::Error> {
+    match values::millis(&duration_text(from)?, None).map_err(de::Error::custom)? {
+        0 => Err(de::Error::custom("no program is ready at once; use a time such as \"5min\"")),
+        millis => Ok(Some(Duration::from_millis(millis))),
+    }
+}
+
+pub(super) fn write_duration<S: Serializer>(time: &Option<Duration>, to: S) -> Result<S::Ok, S::Error> {
     time.map(|time| format!("{}ms", time.as_millis())).serialize(to)
 }
 

@@ -13,8 +13,8 @@
 //! The first part of this file has the data types and their builders. `NetworkSpec::unchecked_genesis` then derives the
 //! genesis. The submodules add more methods to the same types: `choices` assigns netuids and UIDs (`numbered`,
 //! `by_uid`), `market` adds competing subnets, `mainnet` has what that preset adds to a subnet, `addresses` tells
-//! addresses from names, and `limits` checks sizes. A `Refusal` is an error together with the key of the file that
-//! caused it.
+//! addresses from names, `programs` has the services, and `limits` checks sizes. A `Refusal` is an error together with
+//! the key of the file that caused it.
 //!
 //! Each table of a network file is one struct here, and the book shows the doc comments of its fields. `forms` says how
 //! their values are written. Transactions are signed for the hash of the genesis, and a stored network is recognized by
@@ -23,27 +23,31 @@
 mod addresses;
 mod choices;
 mod defaults;
+pub mod env;
 mod forms;
 pub mod keys;
 pub(crate) mod limits;
 mod mainnet;
 mod market;
 mod presets;
+mod programs;
 mod refusal;
 mod roster;
 mod runtime;
 pub mod sellers;
 
 pub use defaults::Defaults;
-pub(crate) use forms::as_text;
 pub use forms::{Count, is_like_path};
+pub(crate) use forms::{as_text, start_timeout};
 pub use market::{Market, MarketSpec, Share};
 pub use presets::{Preset, SDK_SLOT_MS, SDK_TEMPO};
+pub use programs::{ProgramSpec, Role, ServiceSpec};
 pub(crate) use refusal::Refusal;
 pub(crate) use roster::Roster;
 
 use super::HarnessError;
 use crate::sim::{Link, START_MS};
+use env::Env;
 use forms::{is_default, optional_text};
 use keys::{KeyName, cold, hot, key, param_text, uri};
 use serde::{Deserialize, Serialize};
@@ -78,12 +82,22 @@ pub struct NetworkSpec {
     /// The real files and folders that isolated programs may read and change, such as `["data", "~/.netrc"]`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub share: Vec<String>,
+    /// Variables for all your programs, such as `{ API = "http://127.0.0.1:${api.port}" }`.
+    #[serde(skip_serializing_if = "Env::is_empty")]
+    pub env: Env,
+    /// How long a program may take to get ready, such as `"5min"`; by default a minute. `TAONET_NEURON_TIMEOUT` wins.
+    #[serde(deserialize_with = "forms::start_timeout", serialize_with = "forms::write_duration")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub start_timeout: Option<Duration>,
     /// The nodes, their links, and the parameters of the chain.
     pub network: NetworkSettings,
     /// Additional funded accounts. Neurons and the development accounts such as Alice are funded without being listed
     /// here.
     #[serde(rename = "account")]
     pub accounts: Vec<AccountSpec>,
+    /// Your programs that are no neurons. They start in this order, before the neurons.
+    #[serde(rename = "service", skip_serializing_if = "Vec::is_empty")]
+    pub services: Vec<ServiceSpec>,
     /// The subnets. Unless they choose a netuid, the first has netuid 1, the next 2, and so on.
     #[serde(rename = "subnet")]
     pub subnets: Vec<SubnetSpec>,
@@ -185,8 +199,11 @@ pub struct SubnetSpec {
     #[serde(default = "default_timeout_ms", alias = "patience_ms")]
     pub timeout_ms: u64,
     /// The longest that your Python programs may sleep, such as `"1s"`. Longer sleeps are shortened.
-    #[serde(default, deserialize_with = "forms::max_sleep", serialize_with = "forms::write_max_sleep")]
+    #[serde(default, deserialize_with = "forms::max_sleep", serialize_with = "forms::write_duration")]
     pub max_sleep: Option<Duration>,
+    /// Variables for the programs of its neurons.
+    #[serde(default, skip_serializing_if = "Env::is_empty")]
+    pub env: Env,
     /// Its validators.
     #[serde(default, deserialize_with = "forms::validators")]
     pub validators: Vec<ValidatorSpec>,
@@ -224,6 +241,9 @@ pub struct ValidatorSpec {
     pub command: Option<String>,
     /// Whether that program uses the official SDK, which needs sr25519 keys; by default this is detected.
     pub sdk: Option<bool>,
+    /// Variables for that program.
+    #[serde(default, skip_serializing_if = "Env::is_empty")]
+    pub env: Env,
 }
 
 /// A miner.
@@ -252,8 +272,14 @@ pub struct MinerSpec {
     pub command: Option<String>,
     /// As for a validator.
     pub sdk: Option<bool>,
+    /// As for a validator.
+    #[serde(default, skip_serializing_if = "Env::is_empty")]
+    pub env: Env,
     /// Whether network startup waits for this miner's first transaction; by default `true`.
     pub wait: Option<bool>,
+    /// Whether `up --until-epoch` fails if its program earns nothing; by default `true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub earns: Option<bool>,
 }
 
 impl Default for NetworkSettings {
@@ -374,6 +400,7 @@ impl SubnetSpec {
             params: ParamTexts::new(),
             timeout_ms: default_timeout_ms(),
             max_sleep: None,
+            env: Env::default(),
             validators: Vec::new(),
             miners: Vec::new(),
         }
@@ -480,6 +507,7 @@ impl ValidatorSpec {
             policy: Policy::honest(),
             command: None,
             sdk: None,
+            env: Env::default(),
         }
     }
 
@@ -503,7 +531,9 @@ impl MinerSpec {
             joins: None,
             command: None,
             sdk: None,
+            env: Env::default(),
             wait: None,
+            earns: None,
         }
     }
 

@@ -32,7 +32,8 @@ pub struct Document {
 pub struct NetworkTables {
     pub(super) tables: Table,
     pub(super) isolate: Option<bool>,
-    pub(super) share: Vec<String>,
+    /// The other keys of its top level that concern programs.
+    pub(super) keys: Table,
 }
 
 impl Document {
@@ -105,21 +106,41 @@ impl Document {
         self.syntax_error.is_none().then(|| self.canonical.as_ref().unwrap_or(&self.values).to_string())
     }
 
+    /// The values without those that only concern how a program starts, which a restart can apply.
+    pub fn without_program_settings(&self) -> String {
+        let mut values = self.values.clone();
+        values.retain(|key, _| key != "env" && key != "start_timeout");
+        for service in entries(&mut values, "service") {
+            service.retain(|key, _| key == "name");
+        }
+
+        for subnet in entries(&mut values, "subnet") {
+            subnet.remove("env");
+            for role in ["validators", "miners"] {
+                for neuron in entries(subnet, role) {
+                    neuron.retain(|key, _| key != "env" && key != "earns");
+                    // A built-in neuron and a program cannot take each other's place.
+                    if let Some(command) = neuron.get_mut("command") {
+                        *command = true.into();
+                    }
+                }
+            }
+        }
+        values.to_string()
+    }
+
     /// Comments out the key `setup`, and appends the tables. The scenario's lines keep their numbers, unless it
-    /// inherits both `isolate` and `share`.
-    pub(super) fn joined(&self, NetworkTables { tables, isolate, share }: NetworkTables) -> Document {
+    /// inherits several keys of the top level.
+    pub(super) fn joined(&self, NetworkTables { tables, isolate, keys }: NetworkTables) -> Document {
         let (before, after) = self.text.split_at(places::of(&self.text, "setup").key);
 
         // Appended text cannot have a top-level key, so these take the place of `setup`. The scenario's own win.
         let inherited = isolate.filter(|_| !self.values.contains_key("isolate"));
-        let key = inherited.map(|isolate| format!("isolate = {isolate} ")).unwrap_or_default();
-        let share = if share.is_empty() || self.values.contains_key("share") {
-            String::new()
-        } else {
-            let line_break = if key.is_empty() { "" } else { "\n" };
-            format!("{line_break}share = {} ", toml::Value::from(share))
-        };
-        let mut joined = Document::parse(format!("{before}{key}{share}# {after}\n{tables}"));
+        let mut lines = Vec::from_iter(inherited.map(|isolate| format!("isolate = {isolate} ")));
+        for (key, value) in keys.iter().filter(|(key, _)| !self.values.contains_key(*key)) {
+            lines.push(format!("{key} = {value} "));
+        }
+        let mut joined = Document::parse(format!("{before}{}# {after}\n{tables}", lines.join("\n")));
 
         if let Some(isolate) = isolate {
             let mut values = joined.values.clone();
@@ -129,4 +150,10 @@ impl Document {
         }
         joined
     }
+}
+
+/// The tables in the list under this key.
+fn entries<'t>(table: &'t mut Table, key: &str) -> impl Iterator<Item = &'t mut Table> + use<'t> {
+    let list = table.get_mut(key).and_then(toml::Value::as_array_mut);
+    list.into_iter().flatten().filter_map(toml::Value::as_table_mut)
 }

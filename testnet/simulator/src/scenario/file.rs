@@ -33,7 +33,9 @@
 use super::{document::Document, expr::Expr};
 use crate::{
     HarnessError,
-    network_file::{AccountSpec, NetworkSettings, NetworkSpec, SubnetSpec, as_text},
+    network_file::{
+        AccountSpec, NetworkSettings, NetworkSpec, ServiceSpec, SubnetSpec, as_text, env::Env, start_timeout,
+    },
     sim::Link,
 };
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -70,6 +72,12 @@ pub struct Scenario {
     /// The real files and folders that isolated programs may read and change.
     #[serde(default)]
     pub share: Vec<String>,
+    /// Variables for all programs.
+    #[serde(default)]
+    pub env: Env,
+    /// How long a program may take to get ready.
+    #[serde(default, deserialize_with = "start_timeout")]
+    pub start_timeout: Option<std::time::Duration>,
     /// The backend, unless the command line chooses another one. If a neuron is a custom program, the default is
     /// `processes`.
     #[serde(default)]
@@ -82,6 +90,9 @@ pub struct Scenario {
     /// Additional funded accounts. Neurons are funded automatically.
     #[serde(default, rename = "account")]
     pub accounts: Vec<AccountSpec>,
+    /// The programs that are no neurons. Only processes run them.
+    #[serde(default, rename = "service")]
+    pub services: Vec<ServiceSpec>,
     /// The subnets.
     #[serde(default, rename = "subnet")]
     pub subnets: Vec<SubnetSpec>,
@@ -272,6 +283,9 @@ impl Scenario {
             seed: self.seed,
             isolate: self.isolate,
             share: self.share.clone(),
+            env: self.env.clone(),
+            start_timeout: self.start_timeout,
+            services: self.services.clone(),
             network: self.network.clone(),
             accounts,
             subnets,
@@ -280,10 +294,14 @@ impl Scenario {
 
     /// Replaces the network under test.
     pub fn set_setup(&mut self, setup: NetworkSpec) {
-        let NetworkSpec { seed, isolate, share, network, accounts, subnets } = setup;
+        let NetworkSpec { seed, isolate, share, env, start_timeout, network, accounts, services, subnets } =
+            setup;
         self.seed = seed;
         self.isolate = isolate;
         self.share = share;
+        self.env = env;
+        self.start_timeout = start_timeout;
+        self.services = services;
         self.network = network;
         self.accounts = accounts;
         self.subnets = subnets;

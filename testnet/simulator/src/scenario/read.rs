@@ -24,6 +24,7 @@
 
 pub mod lints;
 mod places;
+mod programs;
 mod syntax;
 pub mod unused;
 
@@ -96,7 +97,10 @@ pub fn read_setup(text: &str) -> Result<NetworkSpec, HarnessError> {
 }
 
 /// The tables that describe a network.
-const NETWORK_TABLES: [&str; 3] = ["network", "account", "subnet"];
+const NETWORK_TABLES: [&str; 5] = ["network", "account", "subnet", "service", "env"];
+
+/// The other keys that a scenario takes from its network file, besides `isolate`.
+const INHERITED_KEYS: [&str; 2] = ["share", "start_timeout"];
 
 impl Document {
     /// Reads a scenario.
@@ -146,14 +150,20 @@ impl Document {
     /// # Errors
     /// The first error in the file.
     pub fn network_tables(&self) -> Result<NetworkTables, HarnessError> {
-        let NetworkSpec { isolate, share, .. } = read_network(self)?;
+        let isolate = read_network(self)?.isolate;
 
         let mut tables = self.values().clone();
         runtime::move_to_network(&mut tables);
-        tables.retain(|key, value| {
-            NETWORK_TABLES.contains(&key) && !value.as_array().is_some_and(Vec::is_empty)
-        });
-        Ok(NetworkTables { tables, isolate, share })
+        tables.retain(|_, value| !value.as_array().is_some_and(Vec::is_empty));
+        let mut keys = tables.clone();
+        keys.retain(|key, _| INHERITED_KEYS.contains(&key));
+        tables.retain(|key, _| NETWORK_TABLES.contains(&key));
+        Ok(NetworkTables { tables, isolate, keys })
+    }
+
+    /// An error at the value with this path, such as `subnet.0.miners.1.env.API`.
+    pub fn error_at(&self, path: &str, sentence: impl Into<String>) -> HarnessError {
+        places::error(self, Invalid(At::Value(path.to_owned()), sentence.into()))
     }
 
     /// Like [`Document::network_tables`], with the old defaults.
@@ -407,6 +417,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
     }
 
     check_references(setup)?;
+    programs::check(setup)?;
 
     // Building the genesis finds all other errors.
     let built = setup.unchecked_genesis().and_then(|genesis| Ok(genesis.build()?));

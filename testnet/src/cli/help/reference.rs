@@ -38,7 +38,7 @@ const VARIABLES: &str = "\
 | `TAONET_NEURON_TIMEOUT` | how long a command [waits for a program](own-programs.md), such as `5min` |
 | `TAONET_MAX_SLEEP` | the [longest sleep](own-programs.md) of Python programs, such as `1s` |
 | `TAONET_OTHER_CHAINS` | `1` lets Python code under test [reach other chains](own-programs.md) |
-| `TAONET_MAY_CRASH` | a comma-separated list of neurons that are allowed to exit |
+| `TAONET_MAY_CRASH` | a comma-separated list of neurons and services that are allowed to exit |
 | `TAONET_NODE_HOSTS` | a comma-separated list of hosts; by default, a miner listens where they can reach it |
 | `TAONET_MODEL_FIELDS` | a JSON object with [fields for each request](market.md) that a miner sends to its model |
 | `TAONET_ENDPOINT_KEY` | the API key of the model server at a miner's `--endpoint` |
@@ -49,8 +49,9 @@ const VARIABLES: &str = "\
 ";
 
 /// Variables by which taonet's own processes talk to each other.
-const INTERNAL: [&str; 21] = [
+const INTERNAL: [&str; 23] = [
     "TAONET_FAILURE_FILE",
+    "TAONET_FOR_PROGRAM_",
     "TAONET_HIDDEN_MAX_SLEEP_MS",
     "TAONET_KEPT_LOGS",
     "TAONET_LOG_FILE",
@@ -68,6 +69,7 @@ const INTERNAL: [&str; 21] = [
     "TAONET_SUPERVISOR",
     "TAONET_TEST_NETWORKS",
     "TAONET_TEST_PIPES",
+    "TAONET_TEST_VARIABLES",
     "TAONET_TIMELOCKS_IN_BLOCKS",
     "TAONET_TIMELOCK_SLOT_MS",
     "TAONET_USER_OPEN_FILES",

@@ -22,8 +22,8 @@ use taonet_chain::{Code, params::runtimes::Runtime};
 use taonet_node::cli::Global;
 use taonet_orchestrator::{
     base::{Endpoint, NodeState, Process, Screen, connections},
-    disk::{Home, NetworkRecord, NodeRecord, OwnLink, trash::Trashed},
-    launch::Options,
+    disk::{Home, Inherited, NetworkRecord, NodeRecord, OwnLink, trash::Trashed},
+    launch::{Options, variables},
     lifecycle::hosts,
     observe::{cut_off_last, node_for_history},
 };
@@ -317,6 +317,11 @@ impl Source {
         }
     }
 
+    /// Checks that the programs of this file's network get all the variables that its values name.
+    pub(crate) fn check_variables(&self, setup: &NetworkSpec, inherited: &Inherited) -> Result<(), CliError> {
+        variables::check_file(&self.document, setup, inherited).map_err(|error| self.invalid(&error))
+    }
+
     fn check_current(&self) -> Result<(), CliError> {
         self.outdated.clone().map_or(Ok(()), |error| Err(CliError { error, exit_code: EXIT_USAGE }))
     }
@@ -410,6 +415,7 @@ pub(crate) mod tests {
             supervisor: None,
             slot_ms: 250,
             nodes: (0..nodes).map(node).collect(),
+            services: Vec::new(),
             neurons: Vec::new(),
             accounts: Vec::new(),
         }

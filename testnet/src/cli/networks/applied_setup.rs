@@ -1,19 +1,24 @@
-//! Remembers the network file that a network's neurons come from, in order to warn when it has been edited.
+//! Remembers the network file that a network's programs come from, in order to follow its edits.
 //!
-//! Only `up --setup` applies a file. `restart`, and `up` without `--setup`, run the stored commands. Without a warning,
-//! an author who has changed a command would go on measuring the old one.
+//! `restart` applies an edited `command` or `env`. Any other edit needs `up --setup`, and so does a resume. Without a
+//! warning about those, an author would go on measuring the old settings.
 
 use crate::cli::{
     input::lookup::Source,
-    output::{Output, wrap},
+    output::{CliError, Output, system, wrap},
 };
 use serde::{Deserialize, Serialize};
 use std::{
     io,
+    os::unix::fs::MetadataExt,
     path::{self, Path},
 };
 use taonet_chain::{Domain, Hash};
-use taonet_orchestrator::disk::NetworkRecord;
+use taonet_orchestrator::{
+    disk::{Inherited, NetworkRecord},
+    launch::Options,
+    lifecycle,
+};
 use taonet_support::{files, text::quoted};
 
 /// The options with which `up` last applied a network file.
@@ -24,11 +29,28 @@ struct AppliedSetup {
     /// The values of `--run`, which take precedence over the file.
     programs: Vec<(String, String)>,
     fingerprint: String,
+    /// What a restart needs. A network of 0.11.0 or earlier has not stored it.
+    #[serde(default)]
+    for_restart: Option<ForRestart>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct ForRestart {
+    /// The inode of the network's folder. A copy may come from somebody else, and names a file of their choice.
+    inode: u64,
+    /// The fingerprint of what a restart cannot apply.
+    fixed_part: String,
+    /// Whether a restart has applied an edit, so that even the original file is a change.
+    has_applied_edit: bool,
 }
 
 /// A hash of the file's values, including its questions. Comments and spacing do not count.
 fn fingerprint(source: &Source) -> String {
     Hash::of_value(Domain::SEED, &source.document.canonical()).to_string()
+}
+
+fn fixed_part(source: &Source) -> String {
+    Hash::of_value(Domain::SEED, &source.document.without_program_settings()).to_string()
 }
 
 fn absolute(path: &Path) -> io::Result<String> {
@@ -47,44 +69,94 @@ pub(super) fn store(
         workdir: workdir.map(absolute).transpose()?,
         programs: programs.to_vec(),
         fingerprint: fingerprint(source),
+        for_restart: Some(ForRestart {
+            inode: record.dir.metadata()?.ino(),
+            fixed_part: fixed_part(source),
+            has_applied_edit: false,
+        }),
     };
-    files::replace(&record.folder().applied_setup(), &serde_json::to_vec(&applied)?)
+    applied.write(record)
 }
 
 /// Warns if the network file differs from the one that was applied, and says how to apply it.
 pub(super) fn warn_if_edited(record: &NetworkRecord, output: Output) {
-    let Ok(stored) = files::read_own(&record.folder().applied_setup()) else { return };
-    let Ok(applied) = serde_json::from_str::<AppliedSetup>(&stored) else { return };
-    let Some(change) = applied.change() else { return };
+    let Some(applied) = AppliedSetup::read(record) else { return };
+    match applied.source() {
+        Some(Ok(source)) if fingerprint(&source) != applied.fingerprint => {
+            applied.warn(EDITED, record, output)
+        }
+        // An earlier release may have accepted the same file.
+        Some(Err(_)) => applied.warn(UNREADABLE, record, output),
+        _ => {}
+    }
+}
 
-    let warning = format!(
-        "{} {change}, but the neurons still run with their old commands and settings. To apply the file, run:",
-        applied.file
-    );
-    let id = quoted(&record.id);
-    output.warn(format!(
-        "{}  taonet down --keep {id}\n  taonet up -d --name {id} {}",
-        wrap("warning: ", 9, &warning),
-        applied.options()
-    ));
+const EDITED: &str = "has changed, but the neurons still run with their old commands and settings";
+const UNREADABLE: &str = "needs a correction, so the neurons still run with their old commands and settings";
+const PARTLY_APPLIED: &str =
+    "has changes that a restart cannot apply, and those to the chain need a new network";
+
+/// Gives the programs with these names, which are about to restart, what the network file says now.
+pub(super) async fn apply_edits(
+    record: &mut NetworkRecord,
+    names: &[&str],
+    output: Output,
+) -> Result<(), CliError> {
+    let Some(mut applied) = AppliedSetup::read(record) else { return Ok(()) };
+    let source = applied.source();
+    let is_own = |stored: &&mut ForRestart| record.dir.metadata().is_ok_and(|dir| dir.ino() == stored.inode);
+    let (Some(stored), Some(Ok(source))) = (applied.for_restart.as_mut().filter(is_own), source) else {
+        warn_if_edited(record, output);
+        return Ok(());
+    };
+    if fingerprint(&source) == applied.fingerprint && !stored.has_applied_edit {
+        return Ok(());
+    }
+
+    let setup = source.setup_of_any_age()?;
+    let inherited = Inherited::of(&record.folder());
+    source.check_variables(
+        &setup,
+        &inherited.map_err(|error| system("failed to read the network's folder", &error))?,
+    )?;
+
+    let is_partial = fixed_part(&source) != stored.fixed_part;
+    stored.has_applied_edit = true;
+    applied.write(record).map_err(|error| system("failed to write to the network's folder", &error))?;
+
+    let folder = applied.workdir.as_ref().map_or(source.folder, Into::into);
+    lifecycle::apply_edits(record, &Options { folder, ..Options::of(setup) }, names).await?;
+    if is_partial {
+        applied.warn(PARTLY_APPLIED, record, output);
+    }
+    Ok(())
 }
 
 impl AppliedSetup {
-    /// What has become of the file, unless it is as it was.
-    fn change(&self) -> Option<&'static str> {
+    fn read(record: &NetworkRecord) -> Option<AppliedSetup> {
+        serde_json::from_str(&files::read_own(&record.folder().applied_setup()).ok()?).ok()
+    }
+
+    fn write(&self, record: &NetworkRecord) -> io::Result<()> {
+        files::replace(&record.folder().applied_setup(), &serde_json::to_vec(self)?)
+    }
+
+    /// The file as it is now; `None` if there is nothing to read.
+    fn source(&self) -> Option<Result<Source, CliError>> {
         // A pipe or a deleted file has nothing to apply, and a descriptor means another file in each process.
         let file = Path::new(&self.file);
         let is_descriptor = ["/dev/stdin", "/dev/fd", "/proc"].iter().any(|prefix| file.starts_with(prefix));
-        if is_descriptor || !file.is_file() {
-            return None;
-        }
+        (!is_descriptor && file.is_file()).then(|| Source::read_of_any_age(file))
+    }
 
-        match Source::read_of_any_age(file) {
-            Ok(source) if fingerprint(&source) == self.fingerprint => None,
-            Ok(_) => Some("has changed"),
-            // An earlier release may have accepted the same file.
-            Err(_) => Some("needs a correction"),
-        }
+    fn warn(&self, change: &str, record: &NetworkRecord, output: Output) {
+        let warning = format!("{} {change}. To apply the file, run:", self.file);
+        let id = quoted(&record.id);
+        output.warn(format!(
+            "{}  taonet down --keep {id}\n  taonet up -d --name {id} {}",
+            wrap("warning: ", 9, &warning),
+            self.options()
+        ));
     }
 
     /// The options of `up` that apply the file again, quoted for a shell.

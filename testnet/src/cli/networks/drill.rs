@@ -19,6 +19,7 @@ use std::{num::NonZero, path::PathBuf, process::ExitCode, sync::OnceLock, thread
 use taonet_chain::params::{ParamId, names};
 use taonet_orchestrator::{
     base::{Screen, screen::program},
+    disk::Inherited,
     launch::Options,
     tools::drill::{Check, Drill, Subject, Verdict},
 };
@@ -144,6 +145,7 @@ impl DrillCommand {
         let source = Source::read(&self.setup)?;
         let wrong = |what: String, hint: &str| CliError::usage(format!("{}: {what}", source.name), hint);
         let mut setup = source.setup()?;
+        source.check_variables(&setup, &Inherited::of_caller())?;
 
         setup.subnets = setup.subnets.drain(..).map(adapted).collect();
 

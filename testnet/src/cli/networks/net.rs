@@ -181,8 +181,11 @@ impl Processes {
 
         if action == Action::Restart {
             let (chosen, _) = action.choose(record, &names.names, scope)?;
-            if chosen.iter().any(|member| matches!(member, Member::Neuron(_))) {
-                super::applied_setup::warn_if_edited(record, output);
+            let as_chosen = record.clone();
+            let programs = chosen.iter().filter(|member| member.node().is_none());
+            let programs = Vec::from_iter(programs.map(|member| member.name(&as_chosen)));
+            if !programs.is_empty() {
+                super::applied_setup::apply_edits(record, &programs, output).await?;
             }
         }
 

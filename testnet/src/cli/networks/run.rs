@@ -20,11 +20,14 @@ use std::{
 use taonet_node::cli::Global;
 use taonet_orchestrator::{
     disk::{
-        NetworkRecord, NeuronRecord,
+        Inherited, NetworkRecord, NeuronRecord,
         isolation::{self, common_home, settings},
         proxy, sdk, shim, user_home,
     },
-    launch::neuron_ports,
+    launch::{
+        self, neuron_ports,
+        variables::{Owner, look_up_uids},
+    },
     lifecycle::accept_loopback,
 };
 use taonet_simulator::network_file::Preset;
@@ -91,6 +94,11 @@ OTHER_LOOPBACK.into() });
             variables.entry(EXTERNAL_IP.to_owned()).or_insert(address);
         }
 
+        block_on(async { Ok(look_up_uids(&mut network).await?) })?;
+        let neuron = network.neurons.iter().find(|neuron| Some(&neuron.name) == self.neuron.as_ref());
+        let of_file = variables_of_file(&network, neuron, &variables)?;
+        variables.extend(of_file.clone());
+
         let Some((program, arguments)) = self.command.split_first() else {
             let all: BTreeMap<_, _> =
                 variables.iter().map(|(name, value)| (name, value.to_string_lossy())).collect();
@@ -101,12 +109,12 @@ OTHER_LOOPBACK.into() });
         };
 
         // `HOME` is not among the printed variables, because a shell that evaluates them would lose its own.
-        let neuron = network.neurons.iter().find(|neuron| Some(&neuron.name) == self.neuron.as_ref());
         let mut command = Command::new(program);
         command.args(arguments).envs(variables);
         // Any other command is the user's own, and needs the user's home.
         if neuron.is_some() || settings::is_in_test() {
             set_home(&mut command, &network, neuron)?;
+            command.envs(of_file);
         }
         taonet_orchestrator::base::process::open_files::restore()
             .map_err(|error| system("failed to set the open file limit", &error))?;
@@ -126,12 +134,12 @@ fn set_home(
 ) -> Result<(), CliError> {
     let copies = network.folder().isolation();
     isolation::prepare(network)?;
-    command.envs(common_home::environment(&copies));
+    command.envs(common_home::environment(&copies, &Inherited::of_caller()));
     // `~/.taonet` may no longer lead to the network.
     command.envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
 
     if let Some(neuron) = neuron {
-        let home = user_home::prepare(network, neuron);
+        let home = user_home::prepare(network, &neuron.name);
         command.env(
             "HOME",
             home.map_err(|error| system("failed to write to the neuron's home folder", &error))?,
@@ -142,7 +150,8 @@ fn set_home(
 
 /// The environment that connects a program to the network. With `neuron`, it also names that neuron's wallet.
 fn variables(network: &NetworkRecord, neuron: Option<&str>) -> Result<BTreeMap<String, OsString>, CliError> {
-    let shim = shim::environment(network, &network.neurons)
+    let inherited = Inherited::of_caller();
+    let shim = shim::environment(network, &network.neurons, &inherited)
         .map_err(|error| system("failed to write the shim", &error))?;
     let url = shim.iter().find(|(name, _)| *name == shim::URL).map(|(_, url)| url.clone());
 
@@ -167,11 +176,30 @@ fn variables(network: &NetworkRecord, neuron: Option<&str>) -> Result<BTreeMap<S
                     "To give a neuron a wallet, set `command = false` for it in the network file.",
                 )
             })?;
-            sdk::environment(network, neuron)
+            sdk::environment(network, neuron, &inherited)
         }
     };
 
-    let all = shim.into_iter().chain(of_sdk).chain(proxy::environment(network));
+    let all = shim.into_iter().chain(of_sdk).chain(proxy::environment(network, &inherited));
     let all = all.chain([("TAONET_NETWORK", network.id.clone().into())]);
     Ok(all.map(|(name, value)| (name.to_owned(), value)).collect())
+}
+
+/// What the network file's `env` sets, for a neuron or for all programs. `own` are the command's other variables.
+fn variables_of_file(
+    network: &NetworkRecord,
+    neuron: Option<&NeuronRecord>,
+    own: &BTreeMap<String, OsString>,
+) -> Result<Vec<(String, OsString)>, CliError> {
+    let of_up = Inherited::of(&network.folder());
+    let of_up = of_up.map_err(|error| system("failed to read the network's folder", &error))?;
+
+    // A value may name a variable that only `up` had.
+    let gets = |name: &str| {
+        own.get(name).cloned().or_else(|| std::env::var_os(name)).or_else(|| of_up.get(name).map(Into::into))
+    };
+    let set = launch::variables::of(network, neuron.map_or(Owner::Network, Owner::Neuron), &of_up, gets);
+    set.map_err(|error| {
+        CliError::new(error, "Correct `env` in the network file, and restart a program to apply it.")
+    })
 }

@@ -29,12 +29,12 @@ use taonet_chain::params::revisions::Revision;
 use taonet_node::cli::Global;
 use taonet_orchestrator::{
     base::{
-        NodeState,
+        NodeState, Process,
         screen::{with_colored_states, wrapping::wrap_fields},
     },
     control::Productions,
-    disk::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord, Quorum, mode_name},
-    observe::{Health, exit_reason},
+    disk::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord, Quorum, ServiceRecord, mode_name},
+    observe::{Health, exit_reason, services::ServiceState},
 };
 use taonet_simulator::network_file::Preset;
 use taonet_support::layout::{self, pastable};
@@ -206,6 +206,7 @@ impl Status {
         let value = json!({ "id": record.id, "reach": quorum,
             "blocks": productions.common().map(mode_name),
             "nodes": nodes.iter().map(|node| node_json(node, &members)).collect::<Vec<_>>(),
+            "services": record.services.iter().map(service_json).collect::<Vec<_>>(),
             "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode,
             "revision": revision, "newest_revision": Revision::LATEST,
             "runtime": runtime, "processor": processor.name() });
@@ -227,7 +228,7 @@ impl Status {
                 .text("ROLE", |neuron| &neuron.role)
                 .text("STATE", neuron_state)
                 .text("METHOD", |neuron| method(neuron).unwrap_or("-"))
-                .number("MEMORY", |neuron| megabytes(resident_bytes(neuron)))
+                .number("MEMORY", |neuron| megabytes(resident_bytes(neuron.process)))
                 .raw_address("HOTKEY", |neuron| &neuron.hotkey);
 
             let id = &record.id;
@@ -239,7 +240,7 @@ impl Status {
 
             let notice = safe_mode.map(|until| screens::safe_mode_notice(until) + "\n").unwrap_or_default();
             let neurons = if record.neurons.is_empty() { String::new() } else { neurons.to_string() };
-            let tables = with_colored_states(&format!("{nodes}\n{neurons}"));
+            let tables = with_colored_states(&format!("{nodes}\n{}{neurons}", services_table(&record)));
             let blocks = why_no_blocks(None, &productions) + &processor.line() + &verdict::text(&verdict);
             let notes = members.notes(&record, &verdict, blocks);
 
@@ -281,10 +282,27 @@ fn node_json(NodeRow { node, state, status }: &NodeRow<'_>, members: &Members) -
     })
 }
 
+/// The table of the services and a blank line, if there are any.
+fn services_table(record: &NetworkRecord) -> String {
+    let table = Table::new(&record.services)
+        .text("SERVICE", |service| &service.name)
+        .text("STATE", |service| ServiceState::of(service).name())
+        .text("PORT", |service| service.port)
+        .number("MEMORY", |service| megabytes(resident_bytes(service.process)));
+    if record.services.is_empty() { String::new() } else { format!("{table}\n") }
+}
+
+fn service_json(service: &ServiceRecord) -> Value {
+    json!({
+        "name": service.name, "state": ServiceState::of(service).name(), "port": service.port,
+        "rss_bytes": resident_bytes(service.process), "ended": exit_reason::of_service(service),
+    })
+}
+
 fn neuron_json(neuron: &NeuronRecord) -> Value {
     json!({
         "name": neuron.name, "role": neuron.role, "state": neuron_state(neuron), "method": method(neuron),
-        "hotkey": neuron.hotkey, "rss_bytes": resident_bytes(neuron), "netuid": neuron.netuid,
+        "hotkey": neuron.hotkey, "rss_bytes": resident_bytes(neuron.process), "netuid": neuron.netuid,
         "ended": exit_reason::of_neuron(neuron),
     })
 }
@@ -303,8 +321,8 @@ fn method(neuron: &NeuronRecord) -> Option<&str> {
     neuron.method.as_deref().or((neuron.program.is_some() && !neuron.is_idle()).then_some("own"))
 }
 
-fn resident_bytes(neuron: &NeuronRecord) -> u64 {
-    neuron.process.map_or(0, |process| process.resident_bytes_of_program())
+fn resident_bytes(process: Option<Process>) -> u64 {
+    process.map_or(0, |process| process.resident_bytes_of_program())
 }
 
 /// Explains why the network makes no blocks, or makes blocks only on request. Returns an empty string if blocks are

@@ -43,7 +43,7 @@ use taonet_node::store::Syncs;
 use taonet_orchestrator::{
     base::{Screen, screen::program},
     control::{Paused, Then, TimeControl, waits::epochs},
-    disk::{Home, NetworkRecord},
+    disk::{Home, Inherited, NetworkRecord},
     launch::{
         Options,
         neurons::TOUR,
@@ -458,8 +458,11 @@ impl Up {
         };
 
         options.check_processes().map_err(|what| wrong(what, ""))?;
-        if source.is_some() {
+        if let Some((source, setup)) = source.as_ref().zip(options.setup.as_ref()) {
             options.check_count().map_err(|what| wrong(what, ""))?;
+            if !self.bare {
+                source.check_variables(setup, &Inherited::of_caller())?;
+            }
         }
 
         if self.run.is_empty() {

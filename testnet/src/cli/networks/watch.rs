@@ -32,7 +32,7 @@ use taonet_orchestrator::{
     },
     disk::NetworkRecord,
     lifecycle::Running,
-    observe::{Health, crashes},
+    observe::{Health, crashes, services},
 };
 use taonet_support::layout::{display_width, pastable};
 use tokio::time::{sleep, timeout};
@@ -58,7 +58,7 @@ pub(crate) async fn until_all_end(network: &mut Running, page: &str, screen: &mu
         record,
         screen,
         ended: BTreeSet::new(),
-        ended_neurons: BTreeSet::new(),
+        ended_programs: BTreeSet::new(),
         epochs: BTreeMap::new(),
         revenue: BTreeMap::new(),
         height: 0,
@@ -101,7 +101,7 @@ struct Watch<'a> {
     /// The indices of the nodes that are not running.
     ended: BTreeSet<usize>,
     /// The names of the neurons that are not running.
-    ended_neurons: BTreeSet<String>,
+    ended_programs: BTreeSet<String>,
     /// The last epoch that was shown, by subnet.
     epochs: BTreeMap<u16, u64>,
     /// The RAO that each miner has collected from customers since the last epoch was shown. The keys are the netuid and
@@ -139,13 +139,18 @@ impl Watch<'_> {
             }
         }
 
-        for neuron in &self.record.neurons {
-            if NodeState::of(neuron.process) != NodeState::Ended && self.ended_neurons.remove(&neuron.name) {
-                self.screen.line(format!(" ✔ {} is back", neuron.name));
+        for (name, process, _) in self.record.members() {
+            if NodeState::of(process) != NodeState::Ended && self.ended_programs.remove(name) {
+                self.screen.line(format!(" ✔ {name} is back"));
+            }
+        }
+        for service in services::crashed(self.record) {
+            if self.ended_programs.insert(service.name.clone()) {
+                self.screen.line(format!(" ✘ {}", services::has_crashed(service)));
             }
         }
         for neuron in crashes::ended(self.record).filter(|neuron| !neuron.is_restarting()) {
-            if self.ended_neurons.insert(neuron.name.clone()) {
+            if self.ended_programs.insert(neuron.name.clone()) {
                 self.screen.line(format!(" ✘ {}", crashes::has_ended(neuron)));
             }
         }

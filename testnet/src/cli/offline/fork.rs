@@ -26,7 +26,11 @@ use taonet_chain::{
     text::places::line_at,
 };
 use taonet_node::{config::read_genesis, substrate::Progress};
-use taonet_orchestrator::{base::Screen, launch::plan::Fork};
+use taonet_orchestrator::{
+    base::Screen,
+    disk::{Inherited, proxy},
+    launch::plan::Fork,
+};
 use taonet_runtime::Download;
 use taonet_simulator::{network_file::NetworkSpec, scenario::pasted};
 use taonet_support::text::{duration, toml_error_at};
@@ -131,7 +135,7 @@ async fn download<T>(
 /// If only a proxy leads to the internet, the usual advice to try another node would not help.
 fn with_proxy_hint(mut error: ApiError) -> ApiError {
     if error.is(ErrorName::Unreachable)
-        && let Some(variable) = taonet_orchestrator::disk::proxy::variable()
+        && let Some(variable) = proxy::variable(&Inherited::of_caller())
     {
         error.remedy += &format!(
             " taonet connects directly, and does not use the proxy in {variable}. If this computer needs the proxy, \

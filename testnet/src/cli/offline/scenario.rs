@@ -394,7 +394,8 @@ impl Run {
 
         // If the scenario runs custom programs, `again.txt` must name the original file, because the programs are in
         // that file's folder.
-        let has_programs = job.checked.scenario.setup().has_programs();
+        let setup = job.checked.scenario.setup();
+        let has_programs = setup.has_programs() || !setup.services.is_empty();
         let original = if has_programs { fs::canonicalize(&job.source.name).ok() } else { None };
         let file = original.unwrap_or_else(|| "scenario.toml".into());
         let command = self.rerun_command(&file.to_string_lossy(), report) + "\n";

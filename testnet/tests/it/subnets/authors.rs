@@ -7,6 +7,8 @@
 
 mod isolation;
 mod restarts;
+mod services;
+mod variables;
 
 use crate::support::home::{Home, TAONET, number, require_python, runs, text, until};
 use serde_json::Value;

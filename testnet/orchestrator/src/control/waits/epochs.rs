@@ -297,7 +297,8 @@ fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
 
     let found = distinct_incentives.len();
     let expected = if record.preset == plan::FILE { 1 } else { 2 };
-    if found < expected {
+    let must_earn = miners.is_empty() || miners.values().any(|miner| !miner.may_earn_nothing);
+    if found < expected && must_earn {
         problems.push(format!(
             "the miners have {found} distinct non-zero incentive values; expected at least {expected}"
         ));
@@ -308,8 +309,10 @@ fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
         if let Some(miner) = miners.get(neuron.hotkey.as_str())
             && miner.program.is_some()
             && !miner.is_idle()
+            && !miner.may_earn_nothing
         {
-            problems.push(format!("{} earned nothing in the last epoch", miner.name));
+            let hint = "if that is intended, set `earns = false` for it in the network file";
+            problems.push(format!("{} earned nothing in the last epoch; {hint}", miner.name));
         }
     }
 

@@ -21,7 +21,7 @@
 //!    A scenario also omits the extra accounts of rule 4, so that real nodes and the simulator start with the same
 //!    issuance.
 
-use super::{imports, logging_folder, shim, wallet};
+use super::{imports, inherited::Inherited, logging_folder, shim, wallet};
 use crate::{
     base::key::{self, account},
     disk::{
@@ -222,15 +222,37 @@ pub(crate) fn remedy(log: &str) -> Option<String> {
 pub const ENDPOINTS: [&str; 4] =
     ["BT_NETWORK", "BT_SUBTENSOR_NETWORK", "BT_SUBTENSOR_CHAIN_ENDPOINT", "BT_CHAIN_ENDPOINT"];
 
-/// The environment variables that configure btcli and the SDK. Some settings have several names, to cover all SDK
-/// releases.
-pub fn environment(network: &NetworkRecord, neuron: &NeuronRecord) -> Vec<(&'static str, OsString)> {
-    let own = OwnLink::of(neuron).unwrap_or_default();
-    let common = || network.nodes.iter().find_map(|node| node.substrate.clone());
-    let endpoint = own.sdk_url().or_else(common).unwrap_or_default();
+/// The variables in which they look for a wallet.
+pub(crate) const WALLET: [&str; 4] = ["BT_WALLET_PATH", "BT_WALLET", "BT_WALLET_NAME", "BT_WALLET_HOTKEY"];
 
-    let mut all: Vec<(&str, OsString)> =
-        ENDPOINTS.into_iter().map(|name| (name, endpoint.clone().into())).collect();
+/// The variables that configure btcli and the SDK for the program with this name, apart from a neuron's own. Without
+/// an `endpoint` of its own, it gets the network's.
+pub(crate) fn common_environment(
+    network: &NetworkRecord,
+    name: &str,
+    endpoint: Option<String>,
+    inherited: &Inherited,
+) -> Vec<(&'static str, OsString)> {
+    let common = || network.nodes.iter().find_map(|node| node.substrate.clone());
+    let endpoint = endpoint.or_else(common).unwrap_or_default();
+
+    let mut all = Vec::from_iter(ENDPOINTS.map(|name| (name, OsString::from(&endpoint))));
+    all.push(("BT_LOGGING_LOGGING_DIR", logging_folder::of(&network.dir.join(name)).into()));
+    // Without this variable, newer releases ignore a program's command-line arguments and their defaults.
+    all.push(("BT_NO_PARSE_CLI_ARGS", "false".into()));
+    all.extend(shim::real_wallets(inherited));
+    all
+}
+
+/// The variables that configure btcli and the SDK for a neuron. Some settings have several names, to cover all SDK
+/// releases.
+pub fn environment(
+    network: &NetworkRecord,
+    neuron: &NeuronRecord,
+    inherited: &Inherited,
+) -> Vec<(&'static str, OsString)> {
+    let own = OwnLink::of(neuron).unwrap_or_default();
+    let mut all = common_environment(network, &neuron.name, own.sdk_url(), inherited);
     all.extend([
         ("BT_WALLET_PATH", network.dir.clone().into()),
         ("BT_WALLET", neuron.name.clone().into()),
@@ -238,14 +260,10 @@ pub fn environment(network: &NetworkRecord, neuron: &NeuronRecord) -> Vec<(&'sta
         ("BT_WALLET_HOTKEY", "default".into()),
         ("BT_AXON_IP", LOCALHOST.into()),
         ("BT_AXON_EXTERNAL_IP", LOCALHOST.into()),
-        ("BT_LOGGING_LOGGING_DIR", logging_folder::of(&network.dir.join(&neuron.name)).into()),
-        // Without this variable, newer releases ignore a program's command-line arguments and their defaults.
-        ("BT_NO_PARSE_CLI_ARGS", "false".into()),
         ("BT_NETUID", neuron.netuid.to_string().into()),
         ("NETUID", neuron.netuid.to_string().into()),
     ]);
 
-    all.extend(shim::real_wallets());
     all.extend(own.sdk_ports(network).map(|ports| ("TAONET_SDK_PORTS", ports.into())));
     all.extend(neuron.axon_port.map(|port| ("BT_AXON_PORT", port.to_string().into())));
     all

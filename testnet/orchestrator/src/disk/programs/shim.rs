@@ -2,7 +2,7 @@
 //! internet, and keeps it from other chains and real wallets. Its source is in `testnet/orchestrator/shim`, and is part
 //! of this program.
 
-use super::proxy;
+use super::{inherited::Inherited, proxy};
 use crate::disk::{
     records::record::{NetworkRecord, NeuronRecord},
     settings::own_link::OwnLink,
@@ -10,7 +10,7 @@ use crate::disk::{
 use std::{
     collections::BTreeSet,
     env,
-    ffi::OsString,
+    ffi::{OsStr, OsString},
     fs, io,
     path::{self, Path, PathBuf},
 };
@@ -46,6 +46,8 @@ const FILES: &[(&str, &str)] = &[
 
 /// The variable that names the network's endpoint for the SDK.
 pub const URL: &str = "TAONET_SDK_URL";
+
+pub(crate) const PYTHON_PATH: &str = "PYTHONPATH";
 
 /// The variable from which the wheel's `taonet.pth` learns the shim's folder.
 const FOLDER: &str = "TAONET_SHIM";
@@ -87,21 +89,13 @@ pub fn write(folder: &Path) -> io::Result<PathBuf> {
 pub fn environment(
     network: &NetworkRecord,
     neurons: &[NeuronRecord],
+    inherited: &Inherited,
 ) -> io::Result<Vec<(&'static str, OsString)>> {
     let folder = write(&network.folder().shim())?;
-
-    // A shim is on the path already if taonet runs inside a test, or inside one of its own programs.
-    let users_path = env::var_os("PYTHONPATH").filter(|path| !path.is_empty());
-    let users_folders = users_path.iter().flat_map(env::split_paths).filter(|entry| !is_in(entry));
-    let python_path = env::join_paths([folder.clone()].into_iter().chain(users_folders)).map_err(|_| {
-        io::Error::other(format!(
-            "PYTHONPATH cannot contain {}; choose a TAONET_HOME without a colon",
-            folder.display()
-        ))
-    })?;
+    let python_path = in_front_of(network, inherited.get(PYTHON_PATH).unwrap_or_default())?;
 
     let mut variables = vec![
-        ("PYTHONPATH", python_path),
+        (PYTHON_PATH, python_path),
         (FOLDER, folder.into()),
         (OWN_HOSTS, own_hosts(network).into()),
         (OWN_PORTS, own_ports(network, neurons).into()),
@@ -111,15 +105,29 @@ pub fn environment(
     }
 
     // For this program, `local` must not mean the network of a test that has called taonet.
-    if env::var_os(TEST_NETWORKS).is_some() {
+    if inherited.get(TEST_NETWORKS).is_some() {
         variables.push((TEST_NETWORKS, OsString::new()));
     }
 
     // The Python package sets this for a network that makes blocks on request (`taonet_durations.py`).
-    if env::var_os("TAONET_TIMELOCKS_IN_BLOCKS").is_some() {
+    if inherited.get("TAONET_TIMELOCKS_IN_BLOCKS").is_some() {
         variables.push(("TAONET_TIMELOCK_SLOT_MS", network.slot_ms.to_string().into()));
     }
     Ok(variables)
+}
+
+/// A value of `PYTHONPATH`, with the network's shim in front.
+pub(crate) fn in_front_of(network: &NetworkRecord, users_path: &OsStr) -> io::Result<OsString> {
+    let folder = path::absolute(network.folder().shim())?;
+
+    // A shim is on the path already if taonet runs inside a test, or inside one of its own programs.
+    let users_folders = env::split_paths(users_path).filter(|entry| !users_path.is_empty() && !is_in(entry));
+    env::join_paths([folder.clone()].into_iter().chain(users_folders)).map_err(|_| {
+        io::Error::other(format!(
+            "PYTHONPATH cannot contain {}; choose a TAONET_HOME without a colon",
+            folder.display()
+        ))
+    })
 }
 
 /// The hosts at which a program may reach a chain, with commas. The list is never empty, which would allow all hosts.
@@ -140,10 +148,10 @@ fn own_ports(network: &NetworkRecord, neurons: &[NeuronRecord]) -> String {
     Vec::from_iter(urls.filter_map(|url| Some(url.rsplit_once(':')?.1.to_owned()))).join(",")
 }
 
-/// The variable that keeps a neuron's program from the user's wallets.
-pub(super) fn real_wallets() -> Option<(&'static str, OsString)> {
+/// The variable that keeps a program from the user's wallets.
+pub(super) fn real_wallets(inherited: &Inherited) -> Option<(&'static str, OsString)> {
     // A test or a program that calls taonet has the variable already, and its home may not be the user's.
-    let inherited = env::var_os(REAL_WALLETS).filter(|folders| !folders.is_empty());
-    let folders = inherited.or_else(|| Some(env::home_dir()?.join(".bittensor").into()))?;
+    let given = inherited.get(REAL_WALLETS).filter(|folders| !folders.is_empty()).map(OsStr::to_owned);
+    let folders = given.or_else(|| Some(env::home_dir()?.join(".bittensor").into()))?;
     Some((REAL_WALLETS, folders))
 }

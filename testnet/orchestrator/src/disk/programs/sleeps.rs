@@ -1,14 +1,18 @@
-//! Limits how long the programs of neurons sleep, so that they keep up with fast blocks. The Python shim applies the
+//! Limits how long the user's programs sleep, so that they keep up with fast blocks. The Python shim applies the
 //! limit (`shim/taonet_sleeps.py`).
 //!
 //! A network stores the limit of each subnet when it starts, so a restarted program keeps it. The variable
 //! [`VARIABLE`] replaces the `max_sleep` of a network file.
 
+use super::inherited::Inherited;
 use crate::{
     base::{NetworkDir, unwritable},
-    disk::records::record::{NetworkRecord, NeuronRecord},
+    disk::records::{
+        programs::ServiceRecord,
+        record::{NetworkRecord, NeuronRecord},
+    },
 };
-use std::{env, ffi::OsString, fs, io, path::Path, time::Duration};
+use std::{ffi::OsString, fs, io, path::Path, time::Duration};
 use taonet_api::ApiError;
 use taonet_simulator::network_file::{NetworkSpec, SubnetSpec};
 use taonet_support::files;
@@ -16,10 +20,9 @@ use taonet_support::files;
 /// The variable with which a user sets the limit.
 pub(crate) const VARIABLE: &str = "TAONET_MAX_SLEEP";
 
-fn of_variable() -> io::Result<Option<Duration>> {
-    let text = env::var(VARIABLE).ok().filter(|text| !text.is_empty());
+fn of_variable(inherited: &Inherited) -> io::Result<Option<Duration>> {
     let invalid = |error| io::Error::new(io::ErrorKind::InvalidInput, format!("{VARIABLE}: {error}"));
-    text.map(|text| SubnetSpec::read_max_sleep(&text)).transpose().map_err(invalid)
+    inherited.text(VARIABLE).map(SubnetSpec::read_max_sleep).transpose().map_err(invalid)
 }
 
 /// Sets the limit for the programs of a subnet that start from now on. Running programs that started with a limit lose
@@ -41,7 +44,8 @@ pub(crate) fn set_hidden(network: &Path, limit: Duration) -> io::Result<()> {
 
 /// Stores the limits that the variable or a description give. Without either, the stored ones stay.
 pub(crate) fn store(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
-    let given = of_variable().map_err(|error| ApiError::invalid(error, "Example: 1s"))?;
+    let given =
+        of_variable(&Inherited::of_caller()).map_err(|error| ApiError::invalid(error, "Example: 1s"))?;
     if given.is_none() && setup.is_none() {
         return Ok(());
     }
@@ -58,7 +62,7 @@ pub(crate) fn store(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Resu
 /// Whether a neuron's program may sleep for longer than this.
 pub(crate) fn may_exceed(neuron: &NeuronRecord, time: Duration) -> bool {
     let file = neuron.folder().network().max_sleep(neuron.netuid);
-    let limit = of_variable().ok().flatten().or_else(|| read(&file));
+    let limit = of_variable(&Inherited::of_caller()).ok().flatten().or_else(|| read(&file));
     limit.is_none_or(|limit| limit > time)
 }
 
@@ -66,21 +70,36 @@ fn read(file: &Path) -> Option<Duration> {
     SubnetSpec::read_max_sleep(&files::read_own(file).ok()?).ok()
 }
 
-/// The variables that tell the limit to the program that this wrapper starts, for the neuron in `dir`.
-pub(crate) fn environment(dir: &Path) -> io::Result<Vec<(&'static str, OsString)>> {
-    let millis = |limit: Duration| ("TAONET_MAX_SLEEP_MS", limit.as_millis().to_string().into());
-    if let Some(limit) = of_variable()? {
-        return Ok(vec![millis(limit)]);
+fn variable(limit: Duration) -> (&'static str, OsString) {
+    ("TAONET_MAX_SLEEP_MS", limit.as_millis().to_string().into())
+}
+
+/// The variables that tell the limit to the program of a neuron.
+pub(crate) fn of_neuron(
+    neuron: &NeuronRecord,
+    inherited: &Inherited,
+) -> io::Result<Vec<(&'static str, OsString)>> {
+    if let Some(limit) = of_variable(inherited)? {
+        return Ok(vec![variable(limit)]);
     }
 
     // With a stored limit, the program also learns the file, because `set` may lift the limit while it runs.
+    let network = neuron.folder().network();
     let stored = || {
-        let file = NetworkDir::at(dir.parent()?).max_sleep(env::var("TAONET_NETUID").ok()?.parse().ok()?);
-        Some(vec![millis(read(&file)?), ("TAONET_MAX_SLEEP_FILE", file.into())])
+        let file = network.max_sleep(neuron.netuid);
+        Some(vec![variable(read(&file)?), ("TAONET_MAX_SLEEP_FILE", file.into())])
     };
     let hidden = || {
-        let millis = files::read_own(&NetworkDir::at(dir.parent()?).hidden_max_sleep()).ok()?;
+        let millis = files::read_own(&network.hidden_max_sleep()).ok()?;
         Some(vec![("TAONET_HIDDEN_MAX_SLEEP_MS", millis.into())])
     };
     Ok(stored().or_else(hidden).unwrap_or_default())
+}
+
+/// The variable that tells the limit to a service.
+pub(crate) fn of_service(
+    service: &ServiceRecord,
+    inherited: &Inherited,
+) -> io::Result<Option<(&'static str, OsString)>> {
+    Ok(of_variable(inherited)?.or(service.max_sleep_ms.map(Duration::from_millis)).map(variable))
 }

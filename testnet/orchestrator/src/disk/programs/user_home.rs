@@ -8,6 +8,7 @@
 //! 1. The folder `home` in the neuron's folder has a link to every entry of the user's home. So caches, installed
 //!    packages and credentials are found, and what the program writes into them arrives.
 //! 2. `.bittensor` is no link. Its `wallets` are those of the network's neurons, and `default` is the neuron's own.
+//!    A service has none.
 //! 3. What the program has created directly in its home moves to the user's home when the program ends, unless that
 //!    name is taken there.
 //! 4. The links are removed when the program ends or the network stops, because a copy of the folder may follow them.
@@ -21,7 +22,7 @@ use super::isolation::{
 };
 use crate::{
     base::{NetworkDir, NeuronDir, screen::wrapping::print_even_if_quiet},
-    disk::records::record::{Home, NetworkRecord, NeuronRecord},
+    disk::records::record::{Home, NetworkRecord},
 };
 use std::{
     env, fs, io,
@@ -38,7 +39,8 @@ pub(crate) fn of(dir: &Path) -> PathBuf {
 
 /// The folders that custom programs get as their `HOME`.
 pub fn all(record: &NetworkRecord) -> impl Iterator<Item = PathBuf> {
-    record.neurons.iter().map(|neuron| of(&record.dir.join(&neuron.name)))
+    let services = record.services.iter().map(|service| &service.name);
+    services.chain(record.neurons.iter().map(|neuron| &neuron.name)).map(|name| of(&record.dir.join(name)))
 }
 
 /// Creates a symbolic link, unless something is at that place already.
@@ -49,19 +51,19 @@ fn link(target: &Path, at: &Path) -> io::Result<()> {
     }
 }
 
-/// Creates the home of a neuron, or adds the links that it lacks. Returns the home.
-pub fn prepare(record: &NetworkRecord, neuron: &NeuronRecord) -> io::Result<PathBuf> {
+/// Creates the home of a neuron or a service, or adds the links that it lacks. Returns the home.
+pub fn prepare(record: &NetworkRecord, owner: &str) -> io::Result<PathBuf> {
     let network = &record.dir;
-    let neuron = neuron.name.as_str();
-    let with_wallet =
-        record.neurons.iter().filter(|member| member.program.is_some()).map(|member| member.name.as_str());
-
-    let home = of(&network.join(neuron));
+    let home = of(&network.join(owner));
     let wallets = home.join(OF_SDK).join("wallets");
     fs::create_dir_all(&wallets)?;
 
     // The first link stays, so a neuron called `default` does not replace the own wallet.
-    for (name, folder) in [("default", neuron)].into_iter().chain(with_wallet.map(|name| (name, name))) {
+    let with_wallet =
+        record.neurons.iter().filter(|member| member.program.is_some()).map(|member| member.name.as_str());
+    let links = [("default", owner)].into_iter().chain(with_wallet.map(|name| (name, name)));
+    let is_service = record.services.iter().any(|service| service.name == owner);
+    for (name, folder) in links.filter(|_| !is_service) {
         if network.join(folder).exists() {
             // From `NEURON/home/.bittensor/wallets`, four levels up is the network's folder.
             link(&Path::new("../../../..").join(folder), &wallets.join(name))?;

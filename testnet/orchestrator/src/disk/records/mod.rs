@@ -3,6 +3,7 @@
 pub(super) mod genesis_summary;
 pub mod named_networks;
 pub(super) mod process_manager;
+pub(super) mod programs;
 pub(super) mod record;
 pub mod record_cache;
 pub(super) mod turn;

@@ -4,16 +4,17 @@
 //! the network's logs or locks.
 
 use super::{
+    programs::ServiceRecord,
     record::{Home, NetworkRecord, NeuronRecord, NodeRecord},
     record_cache,
 };
 use crate::{
     base::{
-        Process,
+        NeuronDir, Process,
         process::{OwnerLock, Writers},
         system_failure,
     },
-    disk::programs::user_home,
+    disk::programs::{inherited::Inherited, user_home},
 };
 use std::path::Path;
 use taonet_api::ApiError;
@@ -39,6 +40,9 @@ impl ProcessManager<'_> {
             let lock = node.folder().database_lock();
             node.process = writers.of(&[node.log.clone(), lock]).or(node.process);
         }
+        for service in &mut self.record.services {
+            service.process = writers.of(std::slice::from_ref(&service.log)).or(service.process);
+        }
         for neuron in &mut self.record.neurons {
             neuron.process = writers.of(std::slice::from_ref(&neuron.log)).or(neuron.process);
         }
@@ -62,10 +66,11 @@ impl NetworkRecord {
         ProcessManager::of(self).find_among(writers);
     }
 
-    /// Whether a node does not run, or a neuron that has not finished.
+    /// Whether a node does not run, or a service or a neuron that has not finished.
     pub(crate) fn lacks_a_process(&self) -> bool {
         let neurons_run = self.neurons.iter().all(|member| member.is_running() || member.is_finished());
-        !neurons_run || !self.nodes.iter().all(NodeRecord::is_running)
+        let services_run = self.services.iter().all(ServiceRecord::is_running_or_finished);
+        !neurons_run || !services_run || !self.nodes.iter().all(NodeRecord::is_running)
     }
 
     /// Finds nodes and neurons that were restarted since the last call.
@@ -163,6 +168,11 @@ impl Home {
             if !record.is_running() && !OwnerLock::is_taken(&record.dir) {
                 for home in user_home::all(record) {
                     user_home::unlink(&home);
+                }
+
+                // After `taonet kill all`, a restart still needs the environment.
+                if !record.members().any(|(.., log)| NeuronDir::of_log(log).killed().is_set()) {
+                    Inherited::remove_or_warn(&record.folder());
                 }
             }
         }

@@ -19,6 +19,7 @@
 //! Other tools read the file, and kept networks have files of earlier releases. So the names of the fields must stay,
 //! and a new field needs `#[serde(default)]`.
 
+use super::programs::{Program, ServiceRecord};
 use crate::base::{
     Endpoint, HomeDir, NetworkDir, NeuronDir, NodeDir, Process, failure_with_log, key, process::OwnerLock,
 };
@@ -67,6 +68,9 @@ pub struct NetworkRecord {
     pub slot_ms: u64,
     /// The nodes.
     pub nodes: Vec<NodeRecord>,
+    /// The programs that are no neurons, in the order of their start.
+    #[serde(default)]
+    pub services: Vec<ServiceRecord>,
     /// The miners and validators.
     pub neurons: Vec<NeuronRecord>,
     /// The funded accounts.
@@ -173,6 +177,15 @@ pub struct NeuronRecord {
     /// The shell command of the custom program, if one replaces the built-in neuron. It is empty if nothing runs.
     #[serde(default)]
     pub program: Option<String>,
+    /// Whether the command comes from `--run` or `net add`, so that an edit of the network file leaves it alone.
+    #[serde(default)]
+    pub has_typed_command: bool,
+    /// Whether the network file says `earns = false`.
+    #[serde(default)]
+    pub may_earn_nothing: bool,
+    /// Its UID when a program last started. It is looked up only if a value of `env` names it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uid: Option<u16>,
     /// The folder in which the custom program starts.
     #[serde(default)]
     pub workdir: PathBuf,
@@ -204,6 +217,13 @@ impl NeuronRecord {
 
     pub fn folder(&self) -> NeuronDir {
         NeuronDir::of_log(&self.log)
+    }
+
+    /// Its command, unless it is built in or runs nothing.
+    pub fn as_program(&self) -> Option<Program<'_>> {
+        let NeuronRecord { name, program, workdir, process, log, .. } = self;
+        let command = program.as_deref().filter(|_| !self.is_idle())?;
+        Some(Program { name, command, workdir, process: *process, log })
     }
 
     /// The file in which a custom validator reports its scores.
@@ -296,13 +316,21 @@ impl NetworkRecord {
         self.genesis_summary().ok()?.forked_netuid
     }
 
-    /// The name, process and log of each node, and then of each neuron.
+    /// The name, process and log of each node, then of each service, and then of each neuron.
     pub fn members(&self) -> impl Iterator<Item = (&str, Option<Process>, &Path)> {
         let nodes =
             self.nodes.iter().map(|member| (member.name.as_str(), member.process, member.log.as_path()));
-        nodes.chain(
+        let services =
+            self.services.iter().map(|member| (member.name.as_str(), member.process, member.log.as_path()));
+        nodes.chain(services).chain(
             self.neurons.iter().map(|member| (member.name.as_str(), member.process, member.log.as_path())),
         )
+    }
+
+    /// The services, and then the commands of the neurons.
+    pub fn programs(&self) -> impl Iterator<Item = Program<'_>> {
+        let services = self.services.iter().map(ServiceRecord::as_program);
+        services.chain(self.neurons.iter().filter_map(NeuronRecord::as_program))
     }
 
     /// The names of the network's [members](NetworkRecord::members).
@@ -357,6 +385,10 @@ impl NetworkRecord {
             node.log = node.folder().log();
             node.process = node.process.filter(has_ended);
         }
+        for service in &mut record.services {
+            service.log = NeuronDir::at(member_folder(&record.dir, &service.name)?).log();
+            service.process = service.process.filter(has_ended);
+        }
         for neuron in &mut record.neurons {
             neuron.log = NeuronDir::at(member_folder(&record.dir, &neuron.name)?).log();
             neuron.process = neuron.process.filter(has_ended);
@@ -377,10 +409,11 @@ impl NetworkRecord {
     /// Lists all processes. The neurons come first, because they must stop before the nodes.
     pub fn processes(&self) -> Vec<Process> {
         let neurons = self.neurons.iter().filter_map(|neuron| neuron.process);
-        neurons.chain(self.nodes.iter().filter_map(|node| node.process)).collect()
+        let services = self.services.iter().filter_map(|service| service.process);
+        neurons.chain(services).chain(self.nodes.iter().filter_map(|node| node.process)).collect()
     }
 
-    /// Whether any node or neuron of the network is running.
+    /// Whether any process of the network is running.
     pub fn is_running(&self) -> bool {
         self.processes().iter().any(Process::is_running)
     }

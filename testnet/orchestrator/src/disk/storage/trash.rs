@@ -10,7 +10,7 @@
 use super::{folders::make_writable, ownership};
 use crate::{
     base::{HomeDir, NetworkDir, screen::wrapping::print_even_if_quiet},
-    disk::programs::{isolation::saved_work::SavedWork, user_home},
+    disk::programs::{inherited::Inherited, isolation::saved_work::SavedWork, user_home},
 };
 use std::{
     cmp::Reverse,
@@ -145,6 +145,7 @@ pub fn discard(network: &NetworkDir) -> io::Result<Trashed> {
     let path = paths.find(|path| path.symlink_metadata().is_err()).ok_or(io::ErrorKind::AlreadyExists)?;
 
     make_writable(&original);
+    Inherited::remove(network)?;
     user_home::rescue_below(&original)?;
     ownership::mark(&original)?;
     match fs::rename(&original, &path) {

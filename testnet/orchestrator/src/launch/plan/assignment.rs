@@ -54,6 +54,7 @@ impl Programs {
             let workdir = env::current_dir().and_then(fs::canonicalize).map_err(|error| error.to_string())?;
             let mut new = [NeuronRecord {
                 program: Some(command.clone()),
+                has_typed_command: true,
                 workdir,
                 sdk: None,
                 questions: questions(old).map_err(|error| error.sentence)?,
@@ -119,6 +120,7 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
 
     Ok(NeuronRecord {
         program: new.program.clone(),
+        has_typed_command: new.has_typed_command,
         workdir: new.workdir.clone(),
         method: if is_built_in { new.method.clone() } else { None },
         policy: if is_built_in { new.policy.clone() } else { None },
@@ -128,6 +130,22 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
         scores: None,
         ..old.clone()
     })
+}
+
+/// Gives a neuron the command that the network file has for it now, among its `described` neurons. A typed command
+/// stays, and so does a built-in neuron.
+pub(crate) fn take_edited_command(
+    neuron: &mut NeuronRecord,
+    described: &[NeuronRecord],
+) -> Result<(), String> {
+    let new = described.iter().find(|new| new.name == neuron.name && new.role() == neuron.role());
+    if let Some(new) = new.filter(|new| new.program.is_some() && new.program != neuron.program)
+        && neuron.program.is_some()
+        && !neuron.has_typed_command
+    {
+        neuron.program = with_work_of(neuron, new)?.program;
+    }
+    Ok(())
 }
 
 /// The questions of a validator: from its folder once it has one, and until then from its record.

@@ -15,7 +15,11 @@ use crate::{
     base::{Ports, failure, key, process::stop_all, stuck, unwritable},
     control::waits::readiness,
     disk::{NeuronRecord, isolation, names, remove_folder, sdk, set_aside, wallet, warn_if_not_removed},
-    launch::{MAX_NEURON_PROCESSES, neurons, plan::assignment},
+    launch::{
+        MAX_NEURON_PROCESSES, neurons,
+        plan::assignment,
+        variables::{self, Owner},
+    },
     observe::failure::Diagnosis,
 };
 use serde::Serialize;
@@ -167,7 +171,8 @@ impl Members<'_> {
             ));
         }
 
-        isolation::check(self.record, &neuron)?;
+        isolation::check(self.record, neuron.as_program())?;
+        variables::check(self.record, Owner::Neuron(&neuron))?;
         let added = chain.register(&neuron, new, &before).await?;
 
         set_aside(&self.record.dir.join(&new.name)).map_err(unwritable)?;
@@ -230,6 +235,7 @@ impl Members<'_> {
         let described = new.described(subnet.subnet.as_ref().map_or("", |subnet| &subnet.name));
         let mut neuron = described.map_err(|why| ApiError::invalid(why, "See `taonet net add --help`."))?;
         neuron.netuid = netuid;
+        neuron.has_typed_command = true;
 
         // If the subnet has a neuron of the development preset with this name, such as `//m1`, reuse its keys.
         let account = |uri: &str| key::account(uri).map(|account| account.to_string()).unwrap_or_default();

@@ -23,7 +23,7 @@ pub mod newcomer;
 
 use super::{P2P_PORT, RPC_PORT};
 use crate::{
-    disk::NeuronRecord,
+    disk::{NeuronRecord, ProgramSettings},
     launch::plan::{invalid, missed_slots, with_new_settings},
 };
 use keyring::{Keyring, new_key};
@@ -90,6 +90,8 @@ pub fn write(
     neurons: &[NeuronRecord],
     hosts: &[String],
 ) -> io::Result<Exported> {
+    super::hosts::check_distributable(setup).map_err(invalid)?;
+
     let mut nodes = Vec::<PlannedNode<'_>>::new();
     for (index, host) in hosts.iter().enumerate() {
         let previous = nodes.iter().rfind(|node| node.host == host);
@@ -105,7 +107,10 @@ pub fn write(
     genesis.accounts.extend(setup.funded_addresses());
     genesis.id = format!("taonet-{}", hex::encode(&genesis.sudo.0[..3]));
     genesis.build().map_err(invalid)?;
-    let scripts = neuron_scripts::plan(neurons, &keyring, &first_node.rpc_url(), hosts)?;
+    let settings = ProgramSettings::of(setup, neurons, None);
+    let variables =
+        |neuron: &NeuronRecord| neuron_scripts::variables(neuron, neurons, &settings, &keyring, &genesis);
+    let scripts = neuron_scripts::plan(neurons, &keyring, &first_node.rpc_url(), hosts, &variables)?;
 
     // The genesis comes first, so that of two simultaneous exports only one goes on.
     fs::create_dir_all(folder)?;

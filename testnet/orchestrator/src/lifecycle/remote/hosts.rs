@@ -26,15 +26,20 @@ mod others;
 use super::{P2P_PORT, RPC_PORT, settings};
 use crate::{
     base::{NetworkDir, NodeDir, Ports, Screen},
-    disk::{Home, NetworkRecord, NeuronRecord, NodeRecord, Quorum, SCHEMA, clear_neuron_folder, sdk},
+    disk::{
+        Home, Inherited, NetworkRecord, NeuronRecord, NodeRecord, ProgramSettings, Quorum, SCHEMA,
+        clear_neuron_folder, sdk,
+    },
     launch::{
         Options, neurons,
         plan::{self, invalid},
         processes::taonet,
+        variables::{self, Owner},
     },
 };
 use others::{ATTEMPT_TIME, HostChain, Hosts, NO_BLOCKS};
 use std::{
+    collections::BTreeMap,
     fs,
     future::pending,
     io,
@@ -46,7 +51,10 @@ use taonet_api::client::Access;
 use taonet_chain::{DevOptions, Genesis};
 use taonet_node::{config::create_never_signed, last_signed_in};
 use taonet_p2p::Address;
-use taonet_simulator::network_file::NetworkSpec;
+use taonet_simulator::network_file::{
+    NetworkSpec,
+    env::{Field, Part},
+};
 use taonet_support::files;
 use tokio::{io::AsyncWriteExt, net::TcpListener, time::sleep};
 
@@ -60,6 +68,7 @@ pub const SETUP: &str = "TAONET_SETUP";
 /// # Errors
 /// Fails if real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.
 pub fn options(setup: NetworkSpec, folder: PathBuf) -> Result<Options, String> {
+    check_distributable(&setup)?;
     let declared = neurons::of_setup(&setup, false)?;
     let options = Options { folder, ..Options::of(setup) };
 
@@ -69,6 +78,27 @@ pub fn options(setup: NetworkSpec, folder: PathBuf) -> Result<Options, String> {
             Err(format!("{} imports bittensor; set `sdk = true` next to its command", neuron.name))
         }
         None => Ok(options),
+    }
+}
+
+/// Checks that a file needs nothing that only the programs of one computer can know of each other.
+///
+/// # Errors
+/// Fails if it has a service, or names a port.
+pub fn check_distributable(setup: &NetworkSpec) -> Result<(), String> {
+    let why = "on several hosts no command knows where the others run, or when they are ready";
+    if let Some(service) = setup.services.first() {
+        let name = &service.name;
+        return Err(format!(
+            "{name} is a service, but {why}; run it yourself, and put its address into `env`"
+        ));
+    }
+
+    let programs = setup.programs();
+    let mut parts = programs.iter().flat_map(|program| &program.tables).flat_map(|(_, table)| table.parts());
+    match parts.find(|(_, part)| matches!(part, Part::Member(named) if named.field == Field::Port)) {
+        Some((variable, _)) => Err(format!("{variable} names a port, but {why}; write the address instead")),
+        None => Ok(()),
     }
 }
 
@@ -137,10 +167,28 @@ pub async fn command(
     // Others can reach the axon at the address from which this computer reaches the nodes.
     hosts.screen.line(format!("{name} is waiting for a node at {}", hosts.names.join(", ")));
     let ip = hosts.own_address().await;
-    let mut command = neurons::command(&record, index)?;
+    if let Some(setup) = &options.setup {
+        ProgramSettings::store(&record, setup)?;
+    }
+    note_uids(&mut record.neurons, first_choice);
+
+    let inherited = Inherited::of_caller();
+    let mut command = neurons::command(&record, index, &inherited)?;
     command.env("TAONET_LISTEN", SocketAddr::new(ip, port).to_string());
     command.envs(["BT_AXON_IP", "BT_AXON_EXTERNAL_IP"].map(|name| (name, ip.to_string())));
+    variables::give(&mut command, &record, Owner::Neuron(&record.neurons[index]), &inherited)?;
     Ok(command)
+}
+
+/// Gives the neurons the UIDs that they have in the genesis.
+fn note_uids(neurons: &mut [NeuronRecord], genesis: &Genesis) {
+    let registered = genesis.subnets.iter().flat_map(|subnet| {
+        (0..).zip(&subnet.neurons).map(|(uid, neuron)| ((subnet.netuid, neuron.hotkey.to_string()), uid))
+    });
+    let uids = BTreeMap::from_iter(registered);
+    for neuron in neurons {
+        neuron.uid = uids.get(&(neuron.netuid, neuron.hotkey.clone())).copied();
+    }
 }
 
 /// The name of a chain's folder.
@@ -248,6 +296,7 @@ fn write_record(
         supervisor: None,
         slot_ms: genesis.timing().slot_ms,
         nodes: (0..).zip(hosts).map(node).collect::<io::Result<_>>()?,
+        services: Vec::new(),
         neurons: neurons.to_vec(),
         accounts: Vec::new(),
         dir,

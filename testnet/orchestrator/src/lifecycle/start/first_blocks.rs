@@ -1,7 +1,7 @@
 //! Mines the first blocks of a new development network, so that it starts without waiting for their slots, or
 //! for the rate limit on weights.
 
-use super::{NewNetwork, runs_neurons, start_neurons};
+use super::{NewNetwork, runs_more_than_nodes, start_neurons};
 use crate::{
     base::{Screen, request_failure, system_failure, unwritable},
     control::{Paused, Then, TimeControl, allow_until, stays_online, working_validators},
@@ -39,7 +39,7 @@ pub(super) fn connects_first(record: &NetworkRecord) -> bool {
 /// the same height, however long its start takes. Neurons rule this out, because they need blocks to get ready.
 /// A large network waits too, for its connections.
 pub(super) fn waits_at_genesis(record: &NetworkRecord, new: NewNetwork<'_>) -> Result<bool, ApiError> {
-    let pauses = new.production != Production::Interval && !runs_neurons(record);
+    let pauses = new.production != Production::Interval && !runs_more_than_nodes(record);
     if !pauses && !connects_first(record) {
         return Ok(false);
     }

@@ -5,7 +5,7 @@
 
 use crate::{
     base::{Process, process::signal_name, tail},
-    disk::{NeuronRecord, NodeRecord},
+    disk::{NeuronRecord, NodeRecord, ServiceRecord},
 };
 use taonet_support::log_marks;
 
@@ -41,14 +41,31 @@ pub fn of_neuron(neuron: &NeuronRecord) -> Option<String> {
         return Some(KILLED.to_owned());
     }
 
-    // The wrapper of a custom program writes a last line that says how the program has ended.
     let log = tail(&neuron.log, LINES);
-    match &log[..] {
+    match of_wrapper(&log) {
+        // A built-in neuron logs no start, so only the end of the log is known to belong to its last run.
+        None if neuron.program.is_none() => of_log(&log[log.len().saturating_sub(6)..]),
+        reason => reason,
+    }
+}
+
+/// Like [`of_neuron`], for a service.
+pub fn of_service(service: &ServiceRecord) -> Option<String> {
+    if service.is_running_or_finished() {
+        return None;
+    }
+    if service.folder().killed().is_set() {
+        return Some(KILLED.to_owned());
+    }
+    of_wrapper(&tail(&service.log, LINES))
+}
+
+/// The wrapper of a custom program writes a last line that says how the program has ended.
+fn of_wrapper(log: &[String]) -> Option<String> {
+    match log {
         [.., before, last] if last.starts_with(ENDED) => Some(format!("{last}, after: {}", before.trim())),
         [last] if last.starts_with(ENDED) => Some(last.clone()),
-        _ if neuron.program.is_some() => None,
-        // A built-in neuron logs no start, so only the end of the log is known to belong to its last run.
-        _ => of_log(&log[log.len().saturating_sub(6)..]),
+        _ => None,
     }
 }
 

@@ -22,8 +22,8 @@ use super::{
 use crate::{
     base::{failure, tail},
     disk::{
-        NetworkRecord, NeuronRecord,
-        isolation::{common_home, runs_program, workdir},
+        NetworkRecord, NeuronRecord, Program, ServiceRecord,
+        isolation::{common_home, workdir},
         ownership, sdk, wallet,
     },
     observe::neurons::{shim_problems::ShimProblem, watchdog},
@@ -115,9 +115,36 @@ pub fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis 
 
     // This is no part of the remedy, which some commands replace.
     if concerns_file && !neuron.is_killed() {
-        diagnosis.error.sentence.extend(share_note(neuron));
+        diagnosis.error.sentence.extend(neuron.as_program().and_then(share_note));
     }
     diagnosis
+}
+
+/// Like [`of_program`], for a service.
+pub(crate) fn of_service(service: &ServiceRecord, check: impl fmt::Display) -> ApiError {
+    let name = &service.name;
+    if let Some(ShimProblem { sentence, remedy }) = ShimProblem::of(&service.folder()) {
+        return ApiError { remedy, ..failure(name, sentence) };
+    }
+
+    let log = Vec::from_iter(tail(&service.log, SEARCHED_LINES).iter().map(|line| without_colors(line)));
+    let run = latest_run(&log);
+    let (frames, lines) = match traceback::last(run) {
+        Some((traceback, after)) => (traceback::own_frames(traceback), last(after, 3)),
+        None => (Vec::new(), last(run, SHOWN_LINES)),
+    };
+    let frames = last(&frames, SHOWN_TRACEBACK);
+    let text =
+        format!("{check}{}{}", section("its last traceback", frames), section("its last lines", lines));
+    let mut error =
+        failure(name, workdir::with_original_paths(&service.folder().network().isolation(), &text));
+
+    let fix = || format!("fix the service {name}; {IF_RUNNING}`taonet restart {name}`{STARTS_AGAIN}");
+    error.remedy = sdk::remedy(&error.sentence).unwrap_or_else(fix);
+    if symptoms::may_concern_a_file(frames) || symptoms::may_concern_a_file(lines) {
+        error.sentence.extend(share_note(service.as_program()));
+    }
+    error
 }
 
 /// A part of an error that quotes some lines. It is empty without any.
@@ -126,13 +153,9 @@ fn section(title: &str, lines: &[String]) -> String {
 }
 
 /// Says which of the user's files a program cannot see, if any.
-fn share_note(neuron: &NeuronRecord) -> Option<String> {
-    if !runs_program(neuron) {
-        return None;
-    }
-
-    let isolation = neuron.folder().network().isolation();
-    let is_copied = workdir::of(&isolation, &neuron.workdir).is_ok_and(|folder| folder != neuron.workdir);
+fn share_note(program: Program<'_>) -> Option<String> {
+    let isolation = program.folder().network().isolation();
+    let is_copied = workdir::of(&isolation, program.workdir).is_ok_and(|folder| folder != program.workdir);
     let place = match (is_copied, common_home::of(&isolation).is_some()) {
         (true, true) => "in a copy of your project, with an empty home",
         (true, false) => "in a copy of your project",
@@ -153,7 +176,7 @@ pub fn after_timeout(record: &NetworkRecord, diagnosis: &str, awaits_file: bool)
 
     let note = match notes.first() {
         Some(note) => Some(format!("\n{note}")),
-        None if awaits_file => record.neurons.iter().find_map(share_note),
+        None if awaits_file => record.programs().find_map(share_note),
         None => None,
     };
     format!("{}\n  {}{}", lines.join("\n"), keep_logs(record), note.unwrap_or_default())

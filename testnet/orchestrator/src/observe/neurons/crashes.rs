@@ -7,7 +7,10 @@ use super::{
 };
 use crate::{
     disk::{NetworkRecord, NeuronRecord, wallet},
-    observe::logs::failure::{Diagnosis, of_program},
+    observe::{
+        logs::failure::{Diagnosis, of_program},
+        services,
+    },
 };
 use std::time::Duration;
 use taonet_api::ApiError;
@@ -83,10 +86,13 @@ pub fn has_ended(neuron: &NeuronRecord) -> ApiError {
     of_program(neuron, "its program exited").error
 }
 
-/// Waits until a neuron has ended.
+/// Waits until a neuron or a service has ended.
 pub async fn until_one_ends(record: &NetworkRecord) -> ApiError {
     let mut record = record.clone();
     loop {
+        if let Err(crash) = services::none_crashed(&mut record, &[]) {
+            return crash;
+        }
         match first_crash(&mut record, |_| true) {
             Some(crash) => return crash.error,
             None => sleep(POLL_INTERVAL).await,

@@ -14,23 +14,17 @@ use crate::{
     base::NodeState,
     disk::{NetworkRecord, NeuronRecord},
     observe::{
+        excuses::may_crash,
         nodes::{calls::Wanted, partition::neurons_cut_off},
         weights::weight_rules,
     },
 };
-use std::{
-    collections::{BTreeMap, btree_map::Entry},
-    env,
-};
+use std::collections::{BTreeMap, btree_map::Entry};
 use taonet_api::{
     ApiError, Client,
     proto::{Metagraph, Neuron, Subnet},
 };
 use taonet_chain::AccountId;
-use taonet_subnets::values;
-
-/// The environment variable with the names of the neurons that may crash, separated by commas.
-const MAY_CRASH_VARIABLE: &str = "TAONET_MAY_CRASH";
 
 /// Among how many of a miner's last calls one must have succeeded.
 const LAST_CALLS: usize = 16;
@@ -38,7 +32,6 @@ const LAST_CALLS: usize = 16;
 impl Facts {
     /// What is known without a node.
     pub fn of(neuron: &NeuronRecord) -> Facts {
-        let is_named = |names: String| values::list(&names).any(|name| name == neuron.name);
         // The mark of a finished program is written before its process ends.
         let life = match NodeState::of(neuron.process) {
             _ if neuron.folder().shim_problem().exists() => Life::Ended,
@@ -51,7 +44,7 @@ impl Facts {
             is_validator: neuron.is_validator(),
             is_custom: neuron.program.is_some(),
             is_awaited: neuron.is_awaited(),
-            may_crash: env::var(MAY_CRASH_VARIABLE).is_ok_and(is_named),
+            may_crash: may_crash(&neuron.name),
             life,
             trouble: watchdog::trouble(neuron).map(|trouble| trouble.kind),
             ..Facts::default()

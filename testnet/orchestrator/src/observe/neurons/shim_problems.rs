@@ -11,7 +11,7 @@
 
 use crate::{
     base::{NeuronDir, Process, process::proc_files},
-    disk::{NetworkRecord, NeuronRecord, shim},
+    disk::{NetworkRecord, Program, shim},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -77,16 +77,16 @@ fn note_unguarded_sdk(folder: &NeuronDir, wrapper: Process) -> io::Result<()> {
 
 /// One warning for all Python programs of a network that have neither the shim nor the SDK. Notes the others.
 pub fn warning(record: &NetworkRecord) -> Option<String> {
-    let lacks_shim = |neuron: &&NeuronRecord| {
-        let Some(wrapper) = neuron.process else { return false };
+    let lacks_shim = |program: &Program<'_>| {
+        let Some(wrapper) = program.process else { return false };
 
         // The caller may be about to judge the program, before its wrapper looks again. The wrapper reports an error.
-        let _ = note_unguarded_sdk(&neuron.folder(), wrapper);
-        ShimProblem::of(&neuron.folder()).is_none()
-            && runs_without_shim(&neuron.folder(), wrapper, has_started)
+        let _ = note_unguarded_sdk(&program.folder(), wrapper);
+        ShimProblem::of(&program.folder()).is_none()
+            && runs_without_shim(&program.folder(), wrapper, has_started)
     };
-    let mut found = record.neurons.iter().filter(lacks_shim);
-    let name = &found.next()?.name;
+    let mut found = record.programs().filter(lacks_shim);
+    let name = found.next()?.name;
 
     let subject = match found.count() {
         0 => format!("{name} runs"),

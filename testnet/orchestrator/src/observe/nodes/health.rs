@@ -212,6 +212,10 @@ impl Health {
             verdict.rule_out_restarts(lost_address);
         }
 
+        let services = self.record.services.iter();
+        verdict
+            .problems
+            .extend(services.filter_map(|one| folder_facts::service_problem(one, &self.snapshot)));
         for neuron in &self.record.neurons {
             match folder_facts::neuron_problem(neuron, &self.snapshot) {
                 Some(problem) => verdict.problems.push(problem),

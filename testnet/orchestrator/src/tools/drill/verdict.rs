@@ -9,7 +9,7 @@ use super::{
     program_output::shape,
     trial::{Stop, Trial},
 };
-use crate::observe::{crashes, failure, refused_weights};
+use crate::observe::{crashes, failure, refused_weights, services};
 use serde::Serialize;
 use std::time::Duration;
 use taonet_api::ApiError;
@@ -153,6 +153,11 @@ async fn failure_of(check: Check, trial: &Trial<'_>, sentence: String) -> Result
         return Ok(
             Finding::default().into_crash("it recovered from the fault and sent weights, but crashed later")
         );
+    }
+
+    if let Some(service) = services::crashed(trial.record()).next() {
+        let why = format!("{sentence}; however, the service {} has crashed", service.name);
+        return Err(ApiError::invalid(why, "Fix that service. Its log shows why it crashed."));
     }
 
     let lost = crashes::ended(trial.record()).find(|neuron| !neuron.is_validator() && !neuron.is_killed());

@@ -33,17 +33,20 @@ pub(super) fn invalid<T>(path: impl Into<String>, sentence: impl Into<String>) -
 
 /// Converts the place of an error to a line and a column of `file`.
 pub(super) fn located<T>(file: &Document, result: Valid<T>) -> Result<T, HarnessError> {
+    result.map_err(|invalid| error(file, invalid))
+}
+
+/// Like [`located`], for one error.
+pub(super) fn error(file: &Document, Invalid(at, sentence): Invalid) -> HarnessError {
     let text = file.text();
-    result.map_err(|Invalid(at, sentence)| {
-        let byte = match at {
-            At::Value(path) => places::of(text, &as_written(file, &path).unwrap_or(path)).value,
-            At::Key(path) => places::of(text, &path).key,
-            // If the string has an escape sequence before the error, the reported column is too small. This case is
-            // rare, so it is not handled.
-            At::Byte(path, byte) => after_quotes(text, places::of(text, &path).value) + byte,
-        };
-        HarnessError::at(text, byte, sentence)
-    })
+    let byte = match at {
+        At::Value(path) => places::of(text, &as_written(file, &path).unwrap_or(path)).value,
+        At::Key(path) => places::of(text, &path).key,
+        // If the string has an escape sequence before the error, the reported column is too small. This case is
+        // rare, so it is not handled.
+        At::Byte(path, byte) => after_quotes(text, places::of(text, &path).value) + byte,
+    };
+    HarnessError::at(text, byte, sentence)
 }
 
 /// The offset of the first character of the string whose quotes begin at `start`.
@@ -56,7 +59,9 @@ fn after_quotes(text: &str, start: usize) -> usize {
 
 /// The path in the file for a path that has the index of a neuron. An entry with a `count` stands for several neurons.
 fn as_written(file: &Document, path: &str) -> Option<String> {
-    let ["subnet", subnet, role, neuron, key] = path.split('.').collect::<Vec<_>>()[..] else { return None };
+    let ["subnet", subnet, role, neuron, key] = path.splitn(5, '.').collect::<Vec<_>>()[..] else {
+        return None;
+    };
     let neuron = neuron.parse::<usize>().ok()?;
     let entries = file.values().get("subnet")?.get(subnet.parse::<usize>().ok()?)?.get(role)?.as_array()?;
 

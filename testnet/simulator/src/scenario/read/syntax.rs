@@ -42,8 +42,9 @@ fn misplaced_key<'m>(text: &str, at: usize, message: &'m str) -> Option<&'m str>
     let key = message.strip_prefix("unknown field `")?.split('`').next()?;
     let is_below_header = text.get(..at)?.lines().any(|line| line.trim_start().starts_with('['));
 
-    (is_below_header && ["runtime", "revision", "seed", "schema", "isolate", "share"].contains(&key))
-        .then_some(key)
+    (is_below_header
+        && ["runtime", "revision", "seed", "schema", "isolate", "share", "start_timeout"].contains(&key))
+    .then_some(key)
 }
 
 /// If the TOML parser's message is about an unknown name, appends the most similar expected name as a suggestion.
@@ -71,7 +72,7 @@ fn hint(file: &Document, at: usize, message: &str) -> Option<String> {
 
     let is_list = |name: &str| {
         let last = name.rsplit('.').next().unwrap_or_default().trim();
-        ["subnet", "account", "at", "assert", "validators", "miners", "trades"].contains(&last)
+        ["subnet", "service", "account", "at", "assert", "validators", "miners", "trades"].contains(&last)
     };
     let mentions = |key: &str| message.contains(&format!("`{key}`"));
 

@@ -1,4 +1,4 @@
-//! `kill`, `pause`, `resume` and `restart`, for nodes and neurons.
+//! `kill`, `pause`, `resume` and `restart`, for nodes, services and neurons.
 //!
 //! Rules:
 //! 1. Before it changes anything, the command checks that the action is possible for every named process.
@@ -6,15 +6,21 @@
 //! 3. If the action fails for one process, the command continues with the others.
 //! 4. `restart` starts all neurons before it waits for any of them, because a validator only works once its miners run.
 //!
-//! `net.rs` calls `Action::run`. The members are sorted, so nodes are restarted before the neurons that need them.
+//! `net.rs` calls `Action::run`. The members are sorted, so the neurons restart last.
 
 use super::selection::{Member, Scope, named, select, split};
 use crate::cli::output::CliError;
+use taonet_api::{ApiError, Client};
 use taonet_orchestrator::{
     base::{NodeState, Screen, not_running},
-    control::{after_restart, waits::readiness},
+    control::{
+        after_restart,
+        neuron_links::position,
+        waits::{readiness, wait_report},
+    },
     disk::{NetworkRecord, own_link},
-    launch::{neurons, nodes},
+    launch::{neurons, nodes, programs},
+    lifecycle::start_services,
     observe::will_stop,
 };
 
@@ -57,8 +63,11 @@ impl Action {
         screen: &mut Screen,
     ) -> Result<String, CliError> {
         // Only a restart starts processes, so only it needs the network's turn (its lock).
-        let turn = if self == Action::Restart { Some(record.take_turn("restarting").await?) } else { None };
+        let mut turn =
+            if self == Action::Restart { Some(record.take_turn("restarting").await?) } else { None };
         let (chosen, unchanged) = self.choose(record, names, scope)?;
+        // Without the turn, the members may change.
+        let as_chosen = record.clone();
 
         let indices = Vec::from_iter(chosen.iter().copied().filter_map(Member::node));
         let nodes = Vec::from_iter(indices.iter().map(|index| record.nodes[*index].name.as_str()));
@@ -75,42 +84,33 @@ impl Action {
         let mut without_database = Vec::from_iter(indices.into_iter().filter(has_no_database));
 
         // Apply the action to every process, and remember only the first failure.
-        let mut done = Vec::new();
+        let mut done = Vec::<Member>::new();
         let mut failed = None;
         let mut starting = Vec::new();
-        for member in chosen {
-            let result = match (self, member) {
-                (Action::Kill, Member::Node(index)) => nodes::kill(&record.nodes[index]),
-                (Action::Pause, Member::Node(index)) => nodes::pause(&record.nodes[index]),
-                (Action::Resume, Member::Node(index)) => nodes::resume(&record.nodes[index]).await.map(drop),
-                (Action::Restart, Member::Node(index)) => {
-                    let what = format!("{} to restart", record.nodes[index].name);
-                    screen.waiting_for(&what, nodes::restart(record, index)).await.map(drop)
+        let are_one_step = |one: &Member, next: &Member| {
+            self == Action::Restart && one.service().is_some() && next.service().is_some()
+        };
+        for members in chosen.chunk_by(are_one_step) {
+            let result = match (self, members[0]) {
+                (Action::Restart, Member::Service(_)) => {
+                    // A service may need the turn to get ready.
+                    drop(turn.take());
+                    let indices = Vec::from_iter(members.iter().copied().filter_map(Member::service));
+                    let started = start_services(record, &indices, screen).await;
+                    turn = Some(record.take_turn("restarting").await?);
+                    started
                 }
-                (Action::Kill, Member::Neuron(neuron)) => neurons::kill(&record.neurons[neuron]),
-                (Action::Pause, Member::Neuron(neuron)) => neurons::pause(&record.neurons[neuron]),
-                (Action::Resume, Member::Neuron(neuron)) => {
-                    if let Some(process) = &record.neurons[neuron].process {
-                        process.resume();
-                    }
-                    Ok(())
+                (Action::Restart, member @ Member::Neuron(_)) => {
+                    let started = Starting::neuron(record, member.name(&as_chosen)).await;
+                    started.map(|started| starting.push((member, started)))
                 }
-                (Action::Restart, Member::Neuron(neuron)) => match neurons::restart(record, neuron).await {
-                    Ok(started) => {
-                        starting.push((neuron, started));
-                        Ok(())
-                    }
-                    Err(failure) => Err(failure),
-                },
+                (_, member) => self.apply(record, member, screen).await,
             };
             match result {
-                Ok(()) => done.push(member),
+                Ok(()) => done.extend(members),
                 Err(failure) => failed = failed.or(Some(failure)),
             }
         }
-
-        // Without the turn, the members may change.
-        let as_chosen = record.clone();
         drop(turn);
 
         // Wait until the restarted nodes have rejoined the network. This fails if no node has a block any more.
@@ -119,23 +119,11 @@ impl Action {
             failed = failed.or(Box::pin(after_restart(record, &without_database, screen)).await.err());
         }
 
-        // Wait until each restarted neuron works. A neuron that is cut off from the nodes cannot show that it does.
-        starting.retain(|(index, _)| !own_link::is_cut_off(&record.neurons[*index]));
-        for (index, (client, nonce)) in starting {
-            let neuron = &record.neurons[index];
-            screen.status(&format!(" waiting until {} is ready", neuron.name));
-            let works = async {
-                readiness::again(&client, record, &[(index, nonce)], Vec::new())
-                    .await
-                    .map_err(|failure| failure.error)
-            };
-            if let Err(failure) =
-                taonet_orchestrator::control::waits::wait_report::saying(record, screen, works).await
-            {
-                done.retain(|member| *member != Member::Neuron(index));
+        for (member, started) in starting {
+            if let Err(failure) = started.until_ready(record, screen).await {
+                done.retain(|other| *other != member);
                 failed = failed.or(Some(failure));
             }
-            screen.end_status();
         }
 
         let done = if done.is_empty() { "none".to_owned() } else { named(&as_chosen, done) };
@@ -146,6 +134,34 @@ impl Action {
         let end = error.sentence.find('\n').unwrap_or(error.sentence.len());
         error.sentence.insert_str(end, &format!("\n{summary}"));
         Err(error.into())
+    }
+
+    /// Applies the action to one process. `run` restarts services and neurons itself.
+    async fn apply(
+        self,
+        record: &mut NetworkRecord,
+        member: Member,
+        screen: &mut Screen,
+    ) -> Result<(), ApiError> {
+        match (self, member) {
+            (Action::Kill, Member::Node(index)) => nodes::kill(&record.nodes[index]),
+            (Action::Pause, Member::Node(index)) => nodes::pause(&record.nodes[index]),
+            (Action::Resume, Member::Node(index)) => nodes::resume(&record.nodes[index]).await.map(drop),
+            (Action::Restart, Member::Node(index)) => {
+                let what = format!("{} to restart", record.nodes[index].name);
+                screen.waiting_for(&what, nodes::restart(record, index)).await.map(drop)
+            }
+            (Action::Kill, Member::Service(index)) => programs::kill(record.services[index].as_program()),
+            (Action::Pause, Member::Service(index)) => programs::pause(record.services[index].as_program()),
+            (Action::Kill, Member::Neuron(index)) => neurons::kill(&record.neurons[index]),
+            (Action::Pause, Member::Neuron(index)) => neurons::pause(&record.neurons[index]),
+            (Action::Resume | Action::Restart, _) => {
+                if let Some(process) = member.process(record) {
+                    process.resume();
+                }
+                Ok(())
+            }
+        }
     }
 
     /// Returns the members to change, and those to leave unchanged.
@@ -168,6 +184,36 @@ impl Action {
             Some(&ended) => Err(not_running(ended.name(record), ended.log(record)).into()),
             None => Ok((chosen, Vec::new())),
         }
+    }
+}
+
+/// A neuron that has been restarted, and has yet to show that it works.
+struct Starting {
+    index: usize,
+    client: Client,
+    nonce: u64,
+}
+
+impl Starting {
+    async fn neuron(record: &mut NetworkRecord, name: &str) -> Result<Starting, ApiError> {
+        let index = position(record, name)?;
+        let (client, nonce) = neurons::restart(record, index).await?;
+        Ok(Starting { index, client, nonce })
+    }
+
+    async fn until_ready(self, record: &NetworkRecord, screen: &mut Screen) -> Result<(), ApiError> {
+        // A neuron that is cut off from the nodes cannot show that it works.
+        let neuron = &record.neurons[self.index];
+        if own_link::is_cut_off(neuron) {
+            return Ok(());
+        }
+
+        screen.status(&format!(" waiting until {} is ready", neuron.name));
+        let started = [(self.index, self.nonce)];
+        let works = readiness::again(&self.client, record, &started, Vec::new());
+        let works = wait_report::saying(record, screen, works).await;
+        screen.end_status();
+        works.map_err(|failure| failure.error)
     }
 }
 

@@ -1,13 +1,17 @@
-//! Resolves the names that a command gets to nodes and neurons.
+//! Resolves the names that a command gets to nodes, services and neurons.
 
 use crate::cli::output::CliError;
 use std::{collections::BTreeSet, path::Path};
-use taonet_orchestrator::{base::NodeState, disk::NetworkRecord};
+use taonet_orchestrator::{
+    base::{NodeState, Process},
+    disk::NetworkRecord,
+};
 
-/// A node or a neuron, by its index in the record. Nodes sort first.
+/// A node, a service or a neuron, by its index in the record. They sort in the order of their start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Member {
     Node(usize),
+    Service(usize),
     Neuron(usize),
 }
 
@@ -15,13 +19,21 @@ impl Member {
     pub(super) fn node(self) -> Option<usize> {
         match self {
             Member::Node(index) => Some(index),
-            Member::Neuron(_) => None,
+            _ => None,
+        }
+    }
+
+    pub(super) fn service(self) -> Option<usize> {
+        match self {
+            Member::Service(index) => Some(index),
+            _ => None,
         }
     }
 
     pub(super) fn name(self, record: &NetworkRecord) -> &str {
         match self {
             Member::Node(index) => &record.nodes[index].name,
+            Member::Service(index) => &record.services[index].name,
             Member::Neuron(index) => &record.neurons[index].name,
         }
     }
@@ -29,15 +41,21 @@ impl Member {
     pub(super) fn log(self, record: &NetworkRecord) -> &Path {
         match self {
             Member::Node(index) => &record.nodes[index].log,
+            Member::Service(index) => &record.services[index].log,
             Member::Neuron(index) => &record.neurons[index].log,
         }
     }
 
-    pub(super) fn state(self, record: &NetworkRecord) -> NodeState {
+    pub(super) fn process(self, record: &NetworkRecord) -> Option<Process> {
         match self {
-            Member::Node(index) => NodeState::of(record.nodes[index].process),
-            Member::Neuron(index) => NodeState::of(record.neurons[index].process),
+            Member::Node(index) => record.nodes[index].process,
+            Member::Service(index) => record.services[index].process,
+            Member::Neuron(index) => record.neurons[index].process,
         }
+    }
+
+    pub(super) fn state(self, record: &NetworkRecord) -> NodeState {
+        NodeState::of(self.process(record))
     }
 }
 
@@ -45,6 +63,7 @@ impl Member {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Scope {
     Nodes,
+    /// With the services.
     NodesAndNeurons,
 }
 
@@ -52,6 +71,7 @@ impl Scope {
     fn members(self, record: &NetworkRecord) -> Vec<Member> {
         let mut members = Vec::from_iter((0..record.nodes.len()).map(Member::Node));
         if self == Scope::NodesAndNeurons {
+            members.extend((0..record.services.len()).map(Member::Service));
             members.extend((0..record.neurons.len()).map(Member::Neuron));
         }
         members

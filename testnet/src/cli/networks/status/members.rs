@@ -91,6 +91,9 @@ impl Members {
         for node in &record.nodes {
             notes.extend(exit_reason::of_node(node).map(|why| (node.name.as_str(), why)));
         }
+        for service in &record.services {
+            notes.extend(exit_reason::of_service(service).map(|why| (service.name.as_str(), why)));
+        }
         for neuron in &record.neurons {
             notes.extend(exit_reason::of_neuron(neuron).map(|why| (neuron.name.as_str(), why)));
         }

@@ -29,7 +29,7 @@ use taonet_node::{Permission, cli::Global};
 use taonet_orchestrator::{
     base::Screen,
     control::{Productions, TimeControl},
-    disk::{Home, NetworkRecord, named_networks::Named},
+    disk::{Home, Inherited, NetworkRecord, named_networks::Named},
     launch::Options,
     lifecycle::{self, Started, state::StateFile},
     observe::{Health, permissions},
@@ -103,7 +103,7 @@ impl Up {
     /// Says where the new network differs from what the options ask for.
     pub(super) fn remark(&self, options: &Options, screen: &mut Screen) {
         let Some(setup) = &options.setup else { return };
-        if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
+        if self.workdir.is_some() && (self.bare || (!setup.has_programs() && setup.services.is_empty())) {
             screen.line(" --workdir has no effect: no programs from the --setup file are being started");
         }
         if setup.network.link != taonet_simulator::sim::Link::default() {
@@ -299,8 +299,13 @@ impl Up {
     /// The options that still apply to an existing chain: mainly which programs run, and where.
     fn programs(&self) -> Result<Options, CliError> {
         let source = self.source()?;
+        let setup = source.as_ref().map(Source::setup_of_any_age).transpose()?;
+        if let Some((source, setup)) = source.as_ref().zip(setup.as_ref()).filter(|_| !self.bare) {
+            source.check_variables(setup, &Inherited::of_caller())?;
+        }
+
         let options = Options {
-            setup: source.as_ref().map(Source::setup_of_any_age).transpose()?,
+            setup,
             folder: self.workdir.clone().or(source.map(|source| source.folder)).unwrap_or_else(|| ".".into()),
             share: self.share.clone(),
             sdk_port: self.sdk_port,
@@ -443,5 +448,7 @@ fn hash_of(setup: &NetworkSpec) -> Option<String> {
 /// Whether the stored commands of a network differ from those in this earlier record.
 fn has_new_commands(before: &NetworkRecord) -> bool {
     let Ok(now) = NetworkRecord::read(&before.dir) else { return false };
-    before.neurons.iter().zip(&now.neurons).any(|(old, new)| old.program != new.program)
+    let commands =
+        |record: &NetworkRecord| Vec::from_iter(record.programs().map(|one| one.command.to_owned()));
+    commands(before) != commands(&now)
 }

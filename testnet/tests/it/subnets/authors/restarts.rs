@@ -1,16 +1,52 @@
-//! An author is told when a program runs with an outdated command, or without a UID.
+//! A restart follows the edits of the network file. An author is told of those that it cannot, and of a lost UID.
 
 use super::write;
-use crate::support::home::{Home, run, said, until};
+use crate::support::home::{Home, refused, run, said, until};
 
-fn network_file(home: &Home, word: &str, comment: &str) -> String {
-    let miner = format!("{{ name = 'mia', wait = false, command = 'echo runs-{word}; exec sleep 600' }}");
-    let text = format!("# {comment}\nnetwork.authorities = 1\n[[subnet]]\nname = 'demo'\nminers = [{miner}]");
-    write(home, "lab.toml", &text)
+fn network_file(home: &Home, word: &str, more: &str) -> String {
+    let miner = |name: &str| {
+        let command = format!("echo runs-{word}-$WORD; exec sleep 600");
+        format!("{{ name = '{name}', wait = false, command = '{command}', env.WORD = '{word}' }}")
+    };
+    let miners = ["mia", "max"].map(miner).join(", ");
+    write(
+        home,
+        "lab.toml",
+        &format!("network.authorities = 1\n[[subnet]]\nname = 'demo'\nminers = [{miners}]\n{more}"),
+    )
+}
+
+/// Waits until this is the last line of a neuron's log.
+fn logs(home: &Home, name: &str, line: &str) {
+    until(line, || said(&home.taonet(&["logs", name, "--lines", "1"])).contains(line));
 }
 
 #[test]
-fn a_restart_and_a_resume_warn_of_an_edited_network_file_until_it_is_applied() {
+fn a_restart_applies_an_edited_command_and_env_but_a_typed_command_stays() {
+    let home = Home::new();
+    let file = network_file(&home, "old", "");
+    home.up(&["--setup", &file, "--run", "max=echo typed-$WORD; exec sleep 600"]);
+
+    for word in ["new", "old"] {
+        network_file(&home, word, "");
+        let restarted = home.taonet(&["restart", "mia", "max"]);
+        assert!(restarted.status.success() && !said(&restarted).contains("warning"), "{}", said(&restarted));
+        logs(&home, "mia", &format!("runs-{word}-{word}"));
+        logs(&home, "max", &format!("typed-{word}"));
+    }
+
+    // The old process goes on if the edit is wrong.
+    for (more, says) in [("[[subnet", "line 5"), ("env.A = '${NO_SUCH_VARIABLE}'", "line 5")] {
+        network_file(&home, "new", more);
+        refused(&home, "restart mia", says);
+    }
+    network_file(&home, "new", "env.A = '${db.port}'\n[[service]]\nname = 'db'\ncommand = 'true'");
+    refused(&home, "restart mia", "the network has no service or neuron db");
+    assert_eq!(run(&home, "status")["neurons"][0]["state"], "running");
+}
+
+#[test]
+fn a_restart_and_a_resume_warn_of_the_edits_that_they_do_not_apply() {
     let home = Home::new();
     let file = network_file(&home, "old", "");
     home.up(&["--name", "lab", "--setup", &file]);
@@ -21,20 +57,18 @@ fn a_restart_and_a_resume_warn_of_an_edited_network_file_until_it_is_applied() {
         said(&output).contains(&format!("To apply the file, run: taonet down --keep lab taonet {apply}"))
     };
 
-    network_file(&home, "old", "Only a comment is new.");
+    network_file(&home, "old", "# Only a comment is new.");
     assert!(!warns("restart mia"));
 
-    write(&home, "lab.toml", "[[subnet");
-    assert!(warns("restart mia"));
-
-    network_file(&home, "new", "");
+    network_file(&home, "old", "max_sleep = '1s'");
     assert!(warns("--json restart mia"));
     run(&home, "down --keep lab");
+    network_file(&home, "new", "max_sleep = '1s'");
     assert!(warns("up -d --name lab --no-sync"));
 
     run(&home, "down --keep lab");
     assert!(!warns(&apply));
-    until("the new command runs", || said(&home.taonet(&["logs", "mia"])).contains("runs-new"));
+    logs(&home, "mia", "runs-new-new");
     assert!(!warns("restart mia"));
 }
 

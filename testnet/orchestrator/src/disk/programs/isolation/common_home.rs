@@ -8,10 +8,15 @@ use super::{
     settings::Settings,
     share::Share,
 };
-use crate::base::{IsolationDir, screen::wrapping::print_even_if_quiet};
+use crate::{
+    base::{IsolationDir, screen::wrapping::print_even_if_quiet},
+    disk::programs::inherited::Inherited,
+};
 use std::{
     collections::BTreeSet,
-    env, fs, io,
+    env,
+    ffi::OsString,
+    fs, io,
     os::unix::fs::symlink,
     path::{Path, PathBuf},
 };
@@ -41,25 +46,29 @@ pub(crate) fn of(dir: &IsolationDir) -> Option<PathBuf> {
 }
 
 /// The variables that send a program to the folder.
-pub fn environment(dir: &IsolationDir) -> Vec<(&'static str, PathBuf)> {
+pub fn environment(dir: &IsolationDir, inherited: &Inherited) -> Vec<(&'static str, PathBuf)> {
     let Some(home) = of(dir) else { return Vec::new() };
 
     // Behind a link, the folder is the user's own anyway.
-    let own = moved().filter(|(_, name, _)| !is_linked(&home, name));
+    let own = moved(|variable| inherited.get(variable).map(Into::into))
+        .filter(|(_, name, _)| !is_linked(&home, name));
     own.map(|(variable, name, _)| (variable, home.join(name))).chain([("HOME", home.clone())]).collect()
 }
 
 /// The folders that the user has moved: the variable, the usual name in a home, and the path.
-fn moved() -> impl Iterator<Item = (&'static str, &'static Path, PathBuf)> {
-    VARIABLES.into_iter().filter_map(|(variable, name)| {
-        let path = PathBuf::from(env::var_os(variable)?);
+fn moved(
+    value_of: impl Fn(&'static str) -> Option<OsString>,
+) -> impl Iterator<Item = (&'static str, &'static Path, PathBuf)> {
+    VARIABLES.into_iter().filter_map(move |(variable, name)| {
+        let path = PathBuf::from(value_of(variable)?);
         path.is_absolute().then(|| (variable, Path::new(name), path))
     })
 }
 
 /// Where the user has what usually lies at this name in the home.
 fn original(users_home: &Path, name: &Path) -> PathBuf {
-    let path = moved().find_map(|(_, folder, path)| Some(path.join(name.strip_prefix(folder).ok()?)));
+    let path =
+        moved(env::var_os).find_map(|(_, folder, path)| Some(path.join(name.strip_prefix(folder).ok()?)));
     path.filter(|_| name != Path::new(NEVER_MOVED)).unwrap_or_else(|| users_home.join(name))
 }
 
@@ -95,7 +104,7 @@ pub(super) fn link(dir: &IsolationDir, share: &Share) -> io::Result<()> {
 /// The name and the target of each link. A folder comes before anything in it, so a shared file hides no cache.
 fn links(share: &Share) -> BTreeSet<(PathBuf, PathBuf)> {
     let mut links = share.in_home.clone();
-    for (_, name, folder) in moved() {
+    for (_, name, folder) in moved(env::var_os) {
         let folder = folder.canonicalize().unwrap_or(folder);
         let inside = |real: &PathBuf| {
             Some((name.iter().chain(real.strip_prefix(&folder).ok()?).collect(), real.clone()))

@@ -7,9 +7,8 @@
 //! 3. Neither a variable nor Git's search for a repository leads a program to a real one.
 
 use super::file_kinds::project_around;
-use crate::base::IsolationDir;
+use crate::{base::IsolationDir, disk::programs::inherited::Inherited};
 use std::{
-    env,
     ffi::OsStr,
     fs,
     os::unix::ffi::OsStrExt,
@@ -30,13 +29,13 @@ pub(super) const ALTERNATES: &str = "info/alternates";
 const NO_PUSH: &[u8] = b"\n\tpushurl = /taonet-does-not-push-from-a-copy-of-your-project";
 
 /// Sets the environment of a program that runs in the copy of this working folder.
-pub(super) fn confine(command: &mut Command, dir: &IsolationDir, workdir: &Path) {
+pub(super) fn confine(command: &mut Command, dir: &IsolationDir, workdir: &Path, inherited: &Inherited) {
     for name in VARIABLES {
         command.env_remove(name);
     }
 
     // The network may lie in a repository, and links such as `node_modules` lead into the real project.
-    let mut ceilings = env::var_os(CEILING).unwrap_or_default();
+    let mut ceilings = inherited.get(CEILING).unwrap_or_default().to_owned();
     for folder in [dir.network().path(), project_around(workdir)] {
         ceilings = [folder.as_os_str(), &ceilings].join(OsStr::new(":"));
     }

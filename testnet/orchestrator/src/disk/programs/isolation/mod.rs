@@ -26,7 +26,10 @@ pub(crate) mod workdir;
 use crate::{
     base::{IsolationDir, system_failure, unwritable},
     disk::{
-        records::record::{NetworkRecord, NeuronRecord},
+        records::{
+            programs::Program,
+            record::{NetworkRecord, NeuronRecord},
+        },
         storage::folders::set_aside,
     },
 };
@@ -117,12 +120,12 @@ pub fn prepare(record: &NetworkRecord) -> Result<(), ApiError> {
     prepared
 }
 
-/// Fails if the copy would be too large for the network's programs and this neuron. Copies nothing.
-pub(crate) fn check(record: &NetworkRecord, neuron: &NeuronRecord) -> Result<(), ApiError> {
+/// Fails if the copy would be too large for the network's programs and this one. Copies nothing.
+pub(crate) fn check(record: &NetworkRecord, program: Option<Program<'_>>) -> Result<(), ApiError> {
     let dir = record.folder().isolation();
-    let Some(settings) = own_settings(&dir)?.filter(|_| runs_program(neuron)) else { return Ok(()) };
+    let Some((settings, program)) = own_settings(&dir)?.zip(program) else { return Ok(()) };
 
-    let programs = Vec::from_iter(record.neurons.iter().chain([neuron]).filter(|one| runs_program(one)));
+    let programs = Vec::from_iter(record.programs().chain([program]));
     plan::entries(record, &programs, &all_shared(&dir, settings.share)?).map(drop)
 }
 
@@ -136,11 +139,11 @@ fn prepare_locked(record: &NetworkRecord, dir: &IsolationDir, settings: Settings
     common_home::link(dir, &share)
         .map_err(|error| system_failure("failed to write to the programs' home folder", &error))?;
 
-    let programs = Vec::from_iter(record.neurons.iter().filter(|neuron| runs_program(neuron)));
+    let programs = Vec::from_iter(record.programs());
     workdir::refresh(record, &programs, &share)?;
 
     if settings.is_test {
-        let workdirs = programs.iter().map(|neuron| neuron.workdir.as_path());
+        let workdirs = programs.iter().map(|program| program.workdir);
         let copied = BTreeSet::from_iter(workdirs.filter(|workdir| !share.covers_workdir(workdir)));
         // The working folders come first, so that a large repository cannot use up their share of the watch.
         let projects = copied.iter().copied().map(file_kinds::project_around).collect();
@@ -151,7 +154,7 @@ fn prepare_locked(record: &NetworkRecord, dir: &IsolationDir, settings: Settings
 
 /// Whether the neuron has a command of the user to run.
 pub fn runs_program(neuron: &NeuronRecord) -> bool {
-    neuron.program.is_some() && !neuron.is_idle()
+    neuron.as_program().is_some()
 }
 
 /// The folders in which the programs have saved files. Those of a test do not count.

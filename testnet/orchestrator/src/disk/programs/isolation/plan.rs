@@ -19,7 +19,7 @@ use super::{
 use crate::{
     base::NetworkDir,
     disk::{
-        records::record::{NetworkRecord, NeuronRecord},
+        records::{programs::Program, record::NetworkRecord},
         storage::ownership,
     },
 };
@@ -49,18 +49,18 @@ enum History {
 /// What the copy needs for these programs of a network.
 pub(super) fn entries(
     record: &NetworkRecord,
-    programs: &[&NeuronRecord],
+    programs: &[Program<'_>],
     share: &Share,
 ) -> Result<Entries, ApiError> {
     let isolated =
-        Vec::from_iter(programs.iter().copied().filter(|neuron| !share.covers_workdir(&neuron.workdir)));
+        Vec::from_iter(programs.iter().copied().filter(|program| !share.covers_workdir(program.workdir)));
 
     let mut plan = Plan::new(record, &isolated, share, History::Copied);
     if !plan.size.fits() {
         plan = Plan::new(record, &isolated, share, History::LeftOut);
     }
     if let Some(first) = isolated.first().filter(|_| !plan.size.fits()) {
-        return Err(size_limit::too_large(&first.workdir, plan.size, plan.parts(&first.workdir, &isolated)));
+        return Err(size_limit::too_large(first.workdir, plan.size, plan.parts(first.workdir, &isolated)));
     }
     Ok(plan.entries)
 }
@@ -74,15 +74,14 @@ pub(super) fn relative_target(link: &Path, path: &Path) -> PathBuf {
 }
 
 /// The words of a program's command, each of which may be a path.
-pub(super) fn words_of(neuron: &NeuronRecord) -> impl Iterator<Item = &str> {
-    let command = neuron.program.as_deref().unwrap_or_default();
-    command.split(|c: char| c.is_whitespace() || "\"'=:;&|<>()".contains(c))
+pub(super) fn words_of(program: Program<'_>) -> impl Iterator<Item = &str> {
+    program.command.split(|c: char| c.is_whitespace() || "\"'=:;&|<>()".contains(c))
 }
 
 /// The folders that a program needs.
-fn roots_of(neuron: &NeuronRecord) -> Vec<PathBuf> {
-    let reached = words_of(neuron).filter_map(|word| reached_through_parent(&neuron.workdir, word));
-    reached.chain([project_around(&neuron.workdir).into(), neuron.workdir.clone()]).collect()
+fn roots_of(program: Program<'_>) -> Vec<PathBuf> {
+    let reached = words_of(program).filter_map(|word| reached_through_parent(program.workdir, word));
+    reached.chain([project_around(program.workdir).into(), program.workdir.into()]).collect()
 }
 
 /// The folder that a word of a command reaches, if it begins with `..`. For `../other/run.py` that is `../other`, and
@@ -122,15 +121,15 @@ fn contents(folder: &Path) -> impl Iterator<Item = PathBuf> {
 
 /// Whether an entry of the user's home belongs in a copy. Most folders there have settings or documents, and are no
 /// part of a project.
-fn is_needed_from_home(entry: &Path, programs: &[&NeuronRecord]) -> bool {
+fn is_needed_from_home(entry: &Path, programs: &[Program<'_>]) -> bool {
     let name = entry.file_name().unwrap_or_default().to_string_lossy();
-    let is_named = programs.iter().flat_map(|neuron| words_of(neuron)).any(|word| word.contains(&*name));
+    let is_named = programs.iter().copied().flat_map(words_of).any(|word| word.contains(&*name));
     !entry.is_dir() || is_installed(entry) || (is_named && !name.starts_with('.'))
 }
 
 impl Plan {
-    fn new(record: &NetworkRecord, programs: &[&NeuronRecord], share: &Share, history: History) -> Plan {
-        let workdirs = BTreeSet::from_iter(programs.iter().map(|neuron| neuron.workdir.as_path()));
+    fn new(record: &NetworkRecord, programs: &[Program<'_>], share: &Share, history: History) -> Plan {
+        let workdirs = BTreeSet::from_iter(programs.iter().map(|program| program.workdir));
         let is_private = private_paths(record);
         let home = users_home();
         let dir = record.folder().isolation();
@@ -138,7 +137,7 @@ impl Plan {
         let mut plan = Plan::default();
         let mut linked = BTreeSet::new();
         let mut waiting = Vec::from_iter(share.real.iter().cloned());
-        waiting.extend(BTreeSet::from_iter(programs.iter().flat_map(|neuron| roots_of(neuron))));
+        waiting.extend(BTreeSet::from_iter(programs.iter().copied().flat_map(roots_of)));
 
         while plan.entries.len() < MAX_SEARCHED
             && let Some(path) = waiting.pop()
@@ -200,8 +199,8 @@ impl Plan {
     }
 
     /// Divides the copy into the largest files and folders that hold no working folder, by their paths from `base`.
-    fn parts(&self, base: &Path, programs: &[&NeuronRecord]) -> BTreeMap<PathBuf, Size> {
-        let workdirs = BTreeSet::from_iter(programs.iter().map(|neuron| neuron.workdir.as_path()));
+    fn parts(&self, base: &Path, programs: &[Program<'_>]) -> BTreeMap<PathBuf, Size> {
+        let workdirs = BTreeSet::from_iter(programs.iter().map(|program| program.workdir));
         let is_part = |path: &&Path| {
             self.entries.contains_key(*path) && !workdirs.iter().any(|workdir| workdir.starts_with(path))
         };

@@ -63,7 +63,8 @@ impl SavedWork {
         let keeps = if is_isolated {
             keeps_work(&network.isolation())
         } else {
-            neuron.public_coldkey().exists() && !network.unisolated_test().is_set()
+            let has_program = neuron.public_coldkey().exists() || neuron.of_service().is_set();
+            has_program && !network.unisolated_test().is_set()
         };
         if !keeps || !is_of_neuron(folder) {
             return SavedWork::default();

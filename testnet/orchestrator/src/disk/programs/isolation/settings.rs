@@ -58,8 +58,8 @@ impl Settings {
     }
 }
 
-/// Reads a file of the [`IsolationDir`]. A missing one has the default value.
-pub(super) fn read_json<T: DeserializeOwned + Default>(file: &Path) -> io::Result<T> {
+/// Reads a file of a network's folder. A missing one has the default value.
+pub(crate) fn read_json<T: DeserializeOwned + Default>(file: &Path) -> io::Result<T> {
     match files::read_own(file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(T::default()),
         text => Ok(serde_json::from_str(&text?)?),

@@ -46,7 +46,6 @@ pub(super) fn apply(dir: &IsolationDir, wanted: &Entries) -> io::Result<()> {
 
     // The manifest is stored after each step, also after an error, so that it says what the copy has.
     if dir.workdir_root().exists() {
-        make_writable(&dir.workdir_root());
         let cleared = update.clear_edited();
         update.tell();
         cleared.and(update.store())?;
@@ -71,6 +70,10 @@ impl Update<'_> {
         let new = wanted.keys().filter(|path| !self.manifest.contains_key(path.as_path()));
         let mut edited = Vec::from_iter(old.map(|(path, _)| &path.0).chain(new).cloned());
         edited.sort();
+        // Otherwise the programs' folders keep their modes.
+        if !edited.is_empty() {
+            make_writable(&self.dir.workdir_root());
+        }
 
         for path in edited.iter().rev() {
             // A program may have replaced a folder by a file, or by a link to the user's files.

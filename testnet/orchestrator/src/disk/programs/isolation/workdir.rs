@@ -15,12 +15,11 @@ use super::{
 use crate::{
     base::{IsolationDir, system_failure, unwritable},
     disk::{
-        programs::shim,
-        records::record::{NetworkRecord, NeuronRecord},
+        programs::{inherited::Inherited, shim},
+        records::{programs::Program, record::NetworkRecord},
     },
 };
 use std::{
-    env,
     ffi::OsString,
     fs, io,
     os::unix::fs::symlink,
@@ -53,36 +52,46 @@ pub(crate) fn of(dir: &IsolationDir, workdir: &Path) -> io::Result<PathBuf> {
 }
 
 /// Sets the variables that keep a program's tools in the copy, if it runs there.
-pub(crate) fn confine(command: &mut Command, dir: &IsolationDir, neuron: &NeuronRecord) -> io::Result<()> {
-    if of(dir, &neuron.workdir)? != neuron.workdir {
+pub(crate) fn confine(
+    command: &mut Command,
+    dir: &IsolationDir,
+    program: Program<'_>,
+    inherited: &Inherited,
+) -> io::Result<()> {
+    if of(dir, program.workdir)? != program.workdir {
         command.env(shim::PROJECT_COPY, dir.workdir_root());
-        git::confine(command, dir, &neuron.workdir);
+        git::confine(command, dir, program.workdir, inherited);
     }
-    command.envs(uv_variable(dir, neuron));
+    command.envs(uv_variable(dir, program, inherited));
     Ok(())
 }
 
 /// The variable that keeps `uv run` from installing the copy into the user's environment, which would break when the
 /// copy is removed. If the project has no environment yet, uv must be free to fill one in the copy.
-fn uv_variable(dir: &IsolationDir, neuron: &NeuronRecord) -> Option<(&'static str, OsString)> {
-    let active = env::var_os("VIRTUAL_ENV").filter(|_| words_of(neuron).any(|word| word == "--active"));
-    let venv = active.or_else(|| env::var_os("UV_PROJECT_ENVIRONMENT")).unwrap_or_else(|| ".venv".into());
+fn uv_variable(
+    dir: &IsolationDir,
+    program: Program<'_>,
+    inherited: &Inherited,
+) -> Option<(&'static str, OsString)> {
+    let active = inherited.get("VIRTUAL_ENV").filter(|_| words_of(program).any(|word| word == "--active"));
+    let venv = active.or_else(|| inherited.get("UV_PROJECT_ENVIRONMENT")).unwrap_or(".venv".as_ref());
     let shares_venv = |project: &Path| {
-        dir.place_of(project).join("pyproject.toml").exists() && is_installed(&project.join(&venv))
+        dir.place_of(project).join("pyproject.toml").exists() && is_installed(&project.join(venv))
     };
 
     // The command may name another folder, with `cd` or `--project`.
-    let mut paths = words_of(neuron).chain(["."]).flat_map(|word| neuron.workdir.join(word).canonicalize());
+    let mut paths = words_of(program).chain(["."]).flat_map(|word| program.workdir.join(word).canonicalize());
     if !paths.any(|path| path.ancestors().any(shares_venv)) {
         return None;
     }
 
     // The user's environment is the better one otherwise, because it also has what was installed by hand.
-    let mut arguments = words_of(neuron).skip_while(|word| !Path::new(word).ends_with("uv"));
-    let is_isolated = env::var_os(UV_ISOLATED).is_some() || words_of(neuron).any(|word| word == UV_ISOLATED);
+    let mut arguments = words_of(program).skip_while(|word| !Path::new(word).ends_with("uv"));
+    let is_isolated =
+        inherited.get(UV_ISOLATED).is_some() || words_of(program).any(|word| word == UV_ISOLATED);
     let installs = is_isolated || arguments.any(|word| UV_INSTALLS.contains(&word));
-    if installs && !words_of(neuron).any(|word| word == "--active") {
-        return Some(("UV_PROJECT_ENVIRONMENT", dir.uv_environment(&neuron.name).into()));
+    if installs && !words_of(program).any(|word| word == "--active") {
+        return Some(("UV_PROJECT_ENVIRONMENT", dir.uv_environment(program.name).into()));
     }
     Some(("UV_NO_SYNC", "1".into()))
 }
@@ -95,7 +104,7 @@ pub(crate) fn with_original_paths(dir: &IsolationDir, text: &str) -> String {
 /// Makes the copy for these programs of a network, or brings it up to date.
 pub(super) fn refresh(
     record: &NetworkRecord,
-    programs: &[&NeuronRecord],
+    programs: &[Program<'_>],
     share: &Share,
 ) -> Result<(), ApiError> {
     let dir = record.folder().isolation();
@@ -103,12 +112,12 @@ pub(super) fn refresh(
         .map_err(|error| system_failure("failed to copy the programs' files", &error))?;
     files::append(&dir.last_dotenv()).map_err(unwritable)?;
 
-    for neuron in programs {
-        let link = neuron.folder().workdir_link();
-        let target = if share.covers_workdir(&neuron.workdir) {
-            neuron.workdir.clone()
+    for program in programs {
+        let link = program.folder().workdir_link();
+        let target = if share.covers_workdir(program.workdir) {
+            program.workdir.to_owned()
         } else {
-            relative_target(&link, &dir.place_of(&neuron.workdir))
+            relative_target(&link, &dir.place_of(program.workdir))
         };
         if fs::read_link(&link).is_ok_and(|old| old != target) {
             fs::remove_file(&link).map_err(unwritable)?;

@@ -8,12 +8,20 @@ use super::{
     keyring::{self, Keyring},
     loopback,
 };
-use crate::{disk::NeuronRecord, launch::plan::invalid};
+use crate::{
+    disk::{Inherited, NeuronRecord, ProgramSettings},
+    launch::{
+        plan::invalid,
+        variables::{Owner, Tables, named_neuron},
+    },
+};
 use serde::Serialize;
 use std::{
     fs, io,
     path::{Path, PathBuf},
 };
+use taonet_chain::Genesis;
+use taonet_simulator::network_file::env::{Field, Part, Reference};
 use taonet_subnets::neurons::Policy;
 use taonet_support::{files, text::quoted};
 
@@ -48,9 +56,12 @@ pub(super) fn plan<'a>(
     keyring: &Keyring,
     rpc: &str,
     hosts: &[String],
+    variables: &dyn Fn(&NeuronRecord) -> io::Result<Option<String>>,
 ) -> io::Result<Vec<Script<'a>>> {
     let running = neurons.iter().filter(|neuron| !neuron.is_idle());
-    running.map(|neuron| Ok(Script { neuron, text: text(neuron, neurons, keyring, rpc, hosts)? })).collect()
+    running
+        .map(|neuron| Ok(Script { neuron, text: text(neuron, neurons, keyring, rpc, hosts, variables)? }))
+        .collect()
 }
 
 fn text(
@@ -59,6 +70,7 @@ fn text(
     keyring: &Keyring,
     rpc: &str,
     hosts: &[String],
+    variables: &dyn Fn(&NeuronRecord) -> io::Result<Option<String>>,
 ) -> io::Result<String> {
     let name = &neuron.name;
     if neuron.sdk == Some(true) {
@@ -86,6 +98,7 @@ fn text(
     }
 
     if let Some(program) = &neuron.program {
+        lines.extend(variables(neuron)?);
         lines.push(format!("cd {}", quoted(files::utf8_path(&neuron.workdir)?)));
         lines.push(format!("exec sh -c {}\n", quoted(program)));
     } else {
@@ -99,6 +112,45 @@ fn text(
         lines.push(format!("exec taonet {} \"$@\"\n", neuron.role));
     }
     Ok(lines.join("\n"))
+}
+
+/// The line that sets the file's `env` for a neuron. The shell fills in the variables that a value names.
+pub(super) fn variables(
+    neuron: &NeuronRecord,
+    all: &[NeuronRecord],
+    settings: &ProgramSettings,
+    keyring: &Keyring,
+    genesis: &Genesis,
+) -> io::Result<Option<String>> {
+    let fact = |Reference { name, field }: &Reference| {
+        let named = named_neuron(all, name)?;
+        let account = |uri| keyring.get(uri).map(|new| new.key.account());
+        let uid = || {
+            let subnet = genesis.subnets.iter().find(|subnet| subnet.netuid == named.netuid)?;
+            subnet.neurons.iter().position(|one| Some(one.hotkey) == account(&named.uri))
+        };
+
+        let value = match field {
+            Field::Hotkey => account(&named.uri).map(|hotkey| hotkey.to_string()),
+            Field::Coldkey => account(&named.coldkey_uri).map(|coldkey| coldkey.to_string()),
+            Field::Uid => uid().map(|uid| uid.to_string()),
+            Field::Port => None,
+        };
+        value.ok_or_else(|| format!("an exported network does not know that of {name}"))
+    };
+    let in_shell = |part: &Part| match part {
+        Part::Text(text) if text.is_empty() => Ok(String::new()),
+        Part::Text(text) => Ok(quoted(text)),
+        Part::Variable(name) => Ok(format!("\"${{{name}?}}\"")),
+        Part::Member(reference) => fact(reference),
+    };
+
+    let tables = Tables::of(settings, Owner::Neuron(neuron), all);
+    let set = tables.resolve(&Inherited::of_caller(), |part| in_shell(part).map(|text| Some(text.into())))?;
+
+    // One command sets them all, so each value sees the variables as they were before.
+    let assignments = Vec::from_iter(set.iter().map(|(name, value)| format!("{name}={}", value.display())));
+    Ok((!set.is_empty()).then(|| format!("export {}", assignments.join(" "))))
 }
 
 /// The neuron's policy. That of a validator may name the hotkeys of a cabal, which have been replaced.

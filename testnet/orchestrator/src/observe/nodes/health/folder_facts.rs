@@ -7,7 +7,7 @@
 use crate::{
     base::{NetworkDir, NodeState},
     disk::{
-        Faults, Held, NetworkRecord, NeuronRecord, NodeRecord, Turn,
+        Faults, Held, NetworkRecord, NeuronRecord, NodeRecord, ServiceRecord, Turn,
         seats::{BEFORE_SEATS, Vacancy},
     },
     observe::{
@@ -16,6 +16,7 @@ use crate::{
             watchdog,
         },
         nodes::node_requests::in_time,
+        services::ServiceState,
     },
 };
 use std::{collections::BTreeSet, fs};
@@ -230,4 +231,17 @@ pub(super) fn neuron_problem(neuron: &NeuronRecord, snapshot: &HealthSnapshot) -
     let role = &neuron.role;
     let remedy = snapshot.command(&format!("{verb} {name}"));
     Some(Problem::lasting(ErrorName::NeuronDown, format!("the {role} {name} {what}"), remedy))
+}
+
+/// The problem of a service that neither runs nor has finished.
+pub(super) fn service_problem(service: &ServiceRecord, snapshot: &HealthSnapshot) -> Option<Problem> {
+    let (what, verb) = match ServiceState::of(service) {
+        ServiceState::Running | ServiceState::Finished => return None,
+        ServiceState::Paused => ("is paused", "resume"),
+        ServiceState::Killed | ServiceState::Crashed => ("is not running", "restart"),
+    };
+
+    let name = &service.name;
+    let remedy = snapshot.command(&format!("{verb} {name}"));
+    Some(Problem::lasting(ErrorName::NeuronDown, format!("the service {name} {what}"), remedy))
 }

@@ -1,0 +1,88 @@
+//! What a network file gives its programs besides their commands: its tables `env`, and its `start_timeout`.
+//!
+//! The values are stored as they are written, and `launch/variables.rs` resolves them whenever a program starts.
+//! Variables can make a program run any code. So a copy of the folder, which may come from somebody else, has none
+//! until it is given a file again.
+
+use super::isolation::settings::read_json;
+use crate::disk::records::record::{NetworkRecord, NeuronRecord};
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, io, os::unix::fs::MetadataExt, time::Duration};
+use taonet_simulator::network_file::{NetworkSpec, env::Env};
+use taonet_support::files;
+
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct ProgramSettings {
+    /// The table at the top of the file.
+    pub(crate) of_file: Env,
+    of_subnets: BTreeMap<u16, Env>,
+    /// By the name in the network's record. Each validator of the file has an entry.
+    of_programs: BTreeMap<String, Env>,
+    pub(crate) start_timeout: Option<Duration>,
+    /// The inode of the network's folder.
+    inode: u64,
+}
+
+impl ProgramSettings {
+    /// The settings of a file, for the network that has these neurons.
+    pub(crate) fn of(setup: &NetworkSpec, neurons: &[NeuronRecord], forked_netuid: Option<u16>) -> Self {
+        let mut settings = ProgramSettings { start_timeout: setup.start_timeout, ..Self::default() };
+        if !setup.has_env() {
+            return settings;
+        }
+
+        settings.of_file = setup.env.clone();
+        settings.of_programs.extend(setup.services.iter().map(|one| (one.name.clone(), one.env.clone())));
+        for (netuid, subnet) in setup.numbered() {
+            // The only subnet of a file stands for the forked one.
+            let netuid = forked_netuid.filter(|_| setup.subnets.len() == 1).unwrap_or(netuid);
+            settings.of_subnets.insert(netuid, subnet.env.clone());
+
+            let validators = subnet.validators.iter().map(|one| (&one.name, &one.env));
+            let miners = subnet.miners.iter().map(|one| (&one.name, &one.env));
+            for (name, env) in validators.chain(miners.filter(|(_, env)| !env.is_empty())) {
+                // A neuron that works on several subnets has its netuid in its name.
+                let is_plain = neurons.iter().any(|neuron| neuron.name == *name);
+                let name = if is_plain { name.clone() } else { format!("{name}-{netuid}") };
+                settings.of_programs.insert(name, env.clone());
+            }
+        }
+        settings
+    }
+
+    /// Replaces the settings of a network by those of a file.
+    pub(crate) fn store(record: &NetworkRecord, setup: &NetworkSpec) -> io::Result<()> {
+        let settings = ProgramSettings::of(setup, &record.neurons, record.forked_netuid());
+        let settings = ProgramSettings { inode: record.dir.metadata()?.ino(), ..settings };
+        files::replace(&record.folder().program_settings(), &serde_json::to_vec(&settings)?)
+    }
+
+    pub(crate) fn read(record: &NetworkRecord) -> io::Result<ProgramSettings> {
+        let stored: Option<ProgramSettings> = read_json(&record.folder().program_settings())?;
+        let is_own =
+            |stored: &ProgramSettings| record.dir.metadata().is_ok_and(|dir| dir.ino() == stored.inode);
+        Ok(stored.filter(is_own).unwrap_or_default())
+    }
+
+    pub(crate) fn of_subnet(&self, netuid: u16) -> Option<&Env> {
+        self.of_subnets.get(&netuid)
+    }
+
+    pub(crate) fn of_program(&self, name: &str) -> Option<&Env> {
+        self.of_programs.get(name)
+    }
+
+    /// A neuron's own table. A validator that was added with the command of another has that one's.
+    pub(crate) fn of_neuron(&self, neuron: &NeuronRecord, all: &[NeuronRecord]) -> Option<&Env> {
+        let is_model = |other: &&NeuronRecord| {
+            let are_validators = neuron.is_validator() && other.is_validator();
+            are_validators && other.netuid == neuron.netuid && other.program == neuron.program
+        };
+        [neuron].into_iter().chain(all.iter().filter(is_model)).find_map(|one| self.of_program(&one.name))
+    }
+
+    /// All tables.
+    pub(crate) fn tables(&self) -> impl Iterator<Item = &Env> {
+        [&self.of_file].into_iter().chain(self.of_subnets.values()).chain(self.of_programs.values())
+    }
+}

@@ -1,0 +1,174 @@
+//! Plans, starts and stops the services of a network: the user's programs that are no neurons.
+//!
+//! Rules:
+//! 1. A service gets a port, the chain's address, the project's copy and the shim, but no wallet.
+//! 2. The network file decides which services a stopped network has. One that keeps its name keeps its folder, and its
+//!    port if that is free.
+//! 3. As with neurons, a stored command is never run from a copy of the network's folder.
+//! 4. Services stop in the reverse order of their start, so that an API ends before its database.
+
+use super::{
+    Options, programs,
+    variables::{self, Owner},
+};
+use crate::{
+    base::{NeuronDir, Ports, Process, fingerprint, process::stop_all, stuck, unwritable},
+    disk::{
+        Inherited, NetworkRecord, NodeRecord, ServiceRecord, check_name, remove_folder, sdk, set_aside,
+        sleeps,
+    },
+};
+use std::{fs, io, path::Path};
+use taonet_api::ApiError;
+use taonet_simulator::network_file::ServiceSpec;
+use taonet_support::files;
+
+/// The services of the options' network file, without folders and ports. `None` if there is no file.
+pub(crate) fn described(options: &Options) -> Result<Option<Vec<ServiceRecord>>, ApiError> {
+    let Some(setup) = options.setup.as_ref().filter(|_| !options.bare) else { return Ok(None) };
+    let record = |service: &ServiceSpec| {
+        check_name(&service.name).map_err(|why| ApiError::invalid(why, "Rename that service."))?;
+        let folder = &options.folder;
+        let workdir = folder.canonicalize().and_then(|dir| files::utf8_path(&dir).map(Into::into));
+        let workdir = workdir.map_err(|error| {
+            ApiError::invalid(format!("{}: {error}", folder.display()), "Use another folder.")
+        })?;
+
+        Ok(ServiceRecord {
+            name: service.name.clone(),
+            command: service.command.clone(),
+            workdir,
+            is_awaited: service.wait.unwrap_or(true),
+            max_sleep_ms: service.max_sleep.map(|limit| limit.as_millis().try_into().unwrap_or(u64::MAX)),
+            ..ServiceRecord::default()
+        })
+    };
+    setup.services.iter().map(record).collect::<Result<_, _>>().map(Some)
+}
+
+/// Gives a stopped network the services of the options, and reserves their ports. The caller writes the record.
+pub(crate) fn assign(
+    network: &mut NetworkRecord,
+    options: &Options,
+    ports: &mut Ports,
+) -> Result<(), ApiError> {
+    let Some(described) = described(options)? else {
+        network.services.iter().try_for_each(check_trusted)?;
+        for service in &mut network.services {
+            service.port = ports.reserve(service.port).map_err(unwritable)?;
+        }
+        return Ok(());
+    };
+
+    let is_taken = |name: &str| {
+        let nodes = network.nodes.iter().map(|node| &node.name);
+        nodes
+            .chain(network.neurons.iter().map(|neuron| &neuron.name))
+            .any(|own| own.eq_ignore_ascii_case(name))
+    };
+    if let Some(service) = described.iter().find(|service| is_taken(&service.name)) {
+        let sentence = format!("{} already has a node or a neuron called {}", network.id, service.name);
+        return Err(ApiError::invalid(sentence, "Rename that service."));
+    }
+
+    let old = std::mem::take(&mut network.services);
+    for service in old.iter().filter(|old| described.iter().all(|new| new.name != old.name)) {
+        remove_folder(&network.dir.join(&service.name)).map_err(unwritable)?;
+    }
+    for new in described {
+        let earlier = old.iter().find(|old| old.name == new.name);
+        let service = write(new, earlier, &network.dir, ports).map_err(unwritable)?;
+        network.services.push(service);
+    }
+    Ok(())
+}
+
+/// Checks that a running network has the services of the options, because they cannot change now.
+pub(crate) fn check_unchanged(network: &NetworkRecord, options: &Options) -> Result<(), ApiError> {
+    let work =
+        |service: &ServiceRecord| (service.name.clone(), service.command.clone(), service.workdir.clone());
+    match described(options)? {
+        Some(described) if !described.iter().map(work).eq(network.services.iter().map(work)) => {
+            let sentence = format!("{} is already running with different services", network.id);
+            Err(ApiError::invalid(sentence, &format!("Stop it first: taonet down --keep {}", network.id)))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Completes the record of a service, and creates its folder unless its `earlier` one can stay.
+fn write(
+    new: ServiceRecord,
+    earlier: Option<&ServiceRecord>,
+    network: &Path,
+    ports: &mut Ports,
+) -> io::Result<ServiceRecord> {
+    let dir = network.join(&new.name);
+    let folder = NeuronDir::at(&dir);
+    if !earlier.is_some_and(is_trusted) {
+        // A folder of this name may come from somebody else, and a program runs code that it finds in its home.
+        set_aside(&dir)?;
+        fs::create_dir(&dir)?;
+        folder.of_service().set()?;
+        fs::write(folder.log(), "")?;
+    }
+
+    // Until it starts, it must not count as crashed.
+    folder.killed().set()?;
+    let port = ports.reserve(earlier.map_or(0, |earlier| earlier.port))?;
+    Ok(ServiceRecord { port, origin: fingerprint(folder.of_service().path())?, log: folder.log(), ..new })
+}
+
+fn is_trusted(service: &ServiceRecord) -> bool {
+    fingerprint(service.folder().of_service().path()).is_ok_and(|origin| origin == service.origin)
+}
+
+/// Checks that the command of a service was stored in this very folder.
+pub(crate) fn check_trusted(service: &ServiceRecord) -> Result<(), ApiError> {
+    if is_trusted(service) {
+        return Ok(());
+    }
+    let sentence = format!(
+        "the network's folder is a copy, so the stored command of the service {} is not trusted",
+        service.name
+    );
+    Err(ApiError::invalid(sentence, "Start the stopped network with --setup FILE, which specifies it again."))
+}
+
+/// Starts a service that does not run, and stores its process.
+pub(crate) fn start(network: &mut NetworkRecord, index: usize) -> io::Result<()> {
+    let service = &network.services[index];
+    let inherited = Inherited::of(&network.folder())?;
+    let mut command = programs::command(network, service.as_program(), &[], &inherited)?;
+    programs::name_network(&mut command, network);
+
+    command.envs(sdk::common_environment(network, &service.name, None, &inherited));
+    command.envs(sleeps::of_service(service, &inherited)?);
+    command.env("PORT", service.port.to_string());
+    command.envs(programs::api_variables(network.nodes.iter().map(NodeRecord::api_access)));
+    for name in sdk::WALLET.into_iter().chain(["TAONET_KEY_FILE"]) {
+        command.env_remove(name);
+    }
+    variables::give(&mut command, network, Owner::Service(service), &inherited)?;
+
+    let folder = service.folder();
+    folder.finished().clear()?;
+    network.services[index].process = Some(Process::start(&mut command, &service.log)?);
+    network.write()?;
+    folder.killed().clear()
+}
+
+/// Stops these services, the last one first. They count as killed until they start again.
+///
+/// # Errors
+/// Fails if one does not end.
+pub fn stop<'r>(
+    services: impl DoubleEndedIterator<Item = &'r ServiceRecord> + Clone,
+) -> Result<(), ApiError> {
+    // All are marked first, because one may exit when it loses another.
+    services.clone().try_for_each(|service| service.folder().killed().set()).map_err(unwritable)?;
+    match services.rev().find(|service| !stop_all(service.process.as_slice()).is_empty()) {
+        Some(service) => Err(stuck(&service.name, &service.log)),
+        None => Ok(()),
+    }
+}

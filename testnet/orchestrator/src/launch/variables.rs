@@ -1,0 +1,303 @@
+//! Resolves the network file's `env` whenever a program starts. `network_file/env.rs` says what a value can name.
+//!
+//! Rules:
+//! 1. The file's values replace those that the program inherits or gets from taonet. The `env=` of a test replaces
+//!    the file's. The shim stays in front of `PYTHONPATH`.
+//! 2. A shared value may name a variable that taonet gives only to some programs. The others do not get that value.
+//! 3. Any other name that has no value is an error. [`check_file`] finds it before anything starts.
+//! 4. The values reach the program, but not its wrapper, which is taonet itself.
+
+use super::wrapper;
+use crate::{
+    base::request_failure,
+    disk::{Inherited, NetworkRecord, NeuronRecord, ProgramSettings, ServiceRecord, shim, user_home},
+    observe::{connect_to, leading_node, on_chain},
+};
+use std::{collections::BTreeSet, ffi::OsString, io, process::Command};
+use taonet_api::ApiError;
+use taonet_simulator::{
+    HarnessError,
+    network_file::{
+        NetworkSpec, Role,
+        env::{self, Env, Field, Part, Reference},
+        keys::{self, KeyName},
+    },
+    scenario::Document,
+};
+
+/// The variables that taonet gives to every program, to every neuron's, to a miner's, and to a service.
+const OF_ALL: &str = "HOME PATH PYTHONPATH PYTHONUNBUFFERED BT_NETWORK BT_SUBTENSOR_NETWORK BT_CHAIN_ENDPOINT \
+    BT_SUBTENSOR_CHAIN_ENDPOINT BT_LOGGING_LOGGING_DIR BT_NO_PARSE_CLI_ARGS TAONET_HOME TAONET_NETWORK TAONET_RPC \
+    TAONET_SDK_URL TAONET_SHIM TAONET_OWN_HOSTS TAONET_OWN_PORTS TAONET_REAL_WALLETS";
+const OF_NEURONS: &str = "NETUID BT_NETUID TAONET_NETUID TAONET_KEY_FILE TAONET_SCORES_FILE BT_WALLET BT_WALLET_NAME \
+    BT_WALLET_PATH BT_WALLET_HOTKEY BT_AXON_IP BT_AXON_EXTERNAL_IP BT_AXON_PORT";
+const OF_MINERS: &str = "TAONET_LISTEN";
+const OF_SERVICES: &str = "PORT";
+
+/// The variables that it gives only if the network has what they stand for.
+const OPTIONAL: &str = "TAONET_QUESTIONS TAONET_MAX_SLEEP_MS";
+
+/// The Python package lists the names of a test's `env=` in this variable, with commas.
+const OF_TEST: &str = "TAONET_TEST_VARIABLES";
+
+fn is_listed(name: &str, lists: &[&str]) -> bool {
+    lists.iter().flat_map(|list| list.split(' ')).any(|listed| listed == name)
+}
+
+/// Whether a program in this role can have a variable without the file.
+fn may_get(role: Role, name: &str, inherited: &Inherited) -> bool {
+    let own: &[&str] = match role {
+        Role::Service => &[OF_SERVICES],
+        Role::Miner => &[OF_NEURONS, OF_MINERS],
+        Role::Validator => &[OF_NEURONS],
+    };
+    is_listed(name, own) || is_listed(name, &[OF_ALL, OPTIONAL]) || inherited.get(name).is_some()
+}
+
+/// Whose variables are wanted.
+#[derive(Clone, Copy)]
+pub enum Owner<'r> {
+    /// A command of `taonet run`, which gets those at the top of the file.
+    Network,
+    Service(&'r ServiceRecord),
+    Neuron(&'r NeuronRecord),
+}
+
+/// The tables that apply to one program.
+pub(crate) struct Tables<'e> {
+    /// The nearest comes last.
+    shared: Vec<&'e Env>,
+    own: Option<&'e Env>,
+}
+
+/// Why a variable cannot be set.
+pub(crate) struct Fault {
+    name: String,
+    /// The index of the table that has it. That of the program itself comes last.
+    table: usize,
+    sentence: String,
+}
+
+impl From<Fault> for io::Error {
+    fn from(Fault { name, sentence, .. }: Fault) -> io::Error {
+        io::Error::new(io::ErrorKind::InvalidInput, format!("cannot set {name}: {sentence}"))
+    }
+}
+
+impl<'e> Tables<'e> {
+    pub(crate) fn of(
+        settings: &'e ProgramSettings,
+        owner: Owner<'_>,
+        neurons: &[NeuronRecord],
+    ) -> Tables<'e> {
+        let (of_subnet, own) = match owner {
+            Owner::Network => (None, None),
+            Owner::Service(service) => (None, settings.of_program(&service.name)),
+            Owner::Neuron(neuron) => (settings.of_subnet(neuron.netuid), settings.of_neuron(neuron, neurons)),
+        };
+        Tables { shared: [&settings.of_file].into_iter().chain(of_subnet).collect(), own }
+    }
+
+    /// The variables that these tables set. `fill` gives the value of each part, or `None` for an unknown variable.
+    pub(crate) fn resolve(
+        &self,
+        inherited: &Inherited,
+        fill: impl Fn(&Part) -> Result<Option<OsString>, String>,
+    ) -> Result<Vec<(String, OsString)>, Fault> {
+        let mut tables = Vec::from_iter(self.shared.iter().copied().chain(self.own));
+        let mut of_test = Env::default();
+        for name in inherited.text(OF_TEST).unwrap_or_default().split(',') {
+            if let Some(value) = inherited.get(name).filter(|_| tables.iter().any(|table| table.sets(name))) {
+                of_test.set_text(name, &value.to_string_lossy());
+            }
+        }
+        tables.push(&of_test);
+
+        let settings = env::settings(&tables).map_err(|fault| Fault {
+            name: fault.name.into(),
+            table: fault.table,
+            sentence: fault.sentence,
+        })?;
+
+        let mut all = Vec::new();
+        'settings: for env::Setting { name, table, parts } in settings {
+            let fault = |sentence| Fault { name: name.to_owned(), table, sentence };
+            let mut value = OsString::new();
+            for part in parts {
+                match (fill(part).map_err(fault)?, part) {
+                    (Some(piece), _) => value.push(piece),
+                    (None, Part::Variable(unknown)) if table >= self.shared.len() || !is_of_some(unknown) => {
+                        return Err(fault(why_unknown(unknown)));
+                    }
+                    (None, _) => continue 'settings,
+                }
+            }
+            all.push((name.to_owned(), value));
+        }
+        Ok(all)
+    }
+}
+
+/// Whether taonet gives this variable to some programs.
+fn is_of_some(name: &str) -> bool {
+    is_listed(name, &[OF_ALL, OF_NEURONS, OF_MINERS, OF_SERVICES, OPTIONAL])
+}
+
+fn why_unknown(name: &str) -> String {
+    if is_of_some(name) {
+        return format!(
+            "taonet gives {name} to other programs, but not to this one; write its value instead"
+        );
+    }
+    format!(
+        "the variable {name} is not set; set it under `env` or in your shell, or write `$${{` for the text `${{`"
+    )
+}
+
+/// Checks that each program of a file gets all the variables that its values name.
+///
+/// # Errors
+/// The first unknown name, with its line.
+pub fn check_file(file: &Document, setup: &NetworkSpec, inherited: &Inherited) -> Result<(), HarnessError> {
+    if !setup.has_env() {
+        return Ok(());
+    }
+
+    for program in
+        setup.programs().iter().filter(|program| program.command.is_some_and(|text| !text.is_empty()))
+    {
+        let mut shared = Vec::from_iter(program.tables.iter().map(|(_, table)| *table));
+        let tables = Tables { own: shared.pop(), shared };
+        let fill = |part: &Part| match part {
+            Part::Variable(name) if !may_get(program.role, name, inherited) => Ok(None),
+            _ => Ok(Some(OsString::new())),
+        };
+
+        if let Err(Fault { name, table, sentence }) = tables.resolve(inherited, fill) {
+            let path = program.tables.get(table).map_or("env", |(path, _)| path);
+            return Err(file.error_at(&format!("{path}.{name}"), sentence));
+        }
+    }
+    Ok(())
+}
+
+/// The neuron that a value names. One that works on several subnets has the same keys on each.
+pub(crate) fn named_neuron<'r>(neurons: &'r [NeuronRecord], name: &str) -> Result<&'r NeuronRecord, String> {
+    let uri = keys::uri(name, KeyName::Hot);
+    let by_name = neurons.iter().find(|neuron| neuron.name == name);
+    by_name
+        .or_else(|| neurons.iter().find(|neuron| Some(&neuron.uri) == uri.as_ref()))
+        .ok_or_else(|| format!("the network has no service or neuron {name}"))
+}
+
+fn fact(network: &NetworkRecord, Reference { name, field }: &Reference) -> Result<String, String> {
+    if let Some(service) = network.services.iter().find(|service| service.name == *name) {
+        return Ok(service.port.to_string());
+    }
+
+    let neuron = named_neuron(&network.neurons, name)?;
+    let (what, value) = match field {
+        Field::Port => ("port", neuron.axon_port.map(|port| port.to_string())),
+        Field::Hotkey => ("hotkey", Some(neuron.hotkey.clone())),
+        Field::Coldkey => ("coldkey", neuron.coldkey().map(|account| account.to_string())),
+        Field::Uid => ("UID", neuron.uid.map(|uid| uid.to_string())),
+    };
+    value.ok_or_else(|| format!("{name} has no {what}"))
+}
+
+/// Asks the chain for the UIDs that the file names. A neuron that has lost its UID keeps the last one in `network`.
+///
+/// # Errors
+/// Fails if a running node does not answer.
+pub async fn look_up_uids(network: &mut NetworkRecord) -> Result<(), ApiError> {
+    let settings = ProgramSettings::read(network).map_err(unreadable)?;
+    let names =
+        BTreeSet::from_iter(settings.tables().flat_map(Env::parts).filter_map(|(_, part)| match part {
+            Part::Member(Reference { name, field: Field::Uid }) => Some(name),
+            _ => None,
+        }));
+    if names.is_empty() {
+        return Ok(());
+    }
+
+    let Some(node) = leading_node(network).await else { return Ok(()) };
+    let client = connect_to(node).await.map_err(request_failure)?;
+    for neuron in network.neurons.iter_mut().filter(|neuron| names.contains(&neuron.name)) {
+        let metagraph = on_chain::metagraph(&client, neuron.netuid).await.map_err(request_failure)?;
+        let own = metagraph.iter().flat_map(|all| &all.neurons).find(|own| own.hotkey == neuron.hotkey);
+        neuron.uid = own.and_then(|own| own.uid.try_into().ok()).or(neuron.uid);
+    }
+    Ok(())
+}
+
+fn unreadable(error: io::Error) -> ApiError {
+    crate::base::system_failure("failed to read the programs' variables", &error)
+}
+
+/// The variables that the file sets for a program. `gets` has those that it gets anyway.
+///
+/// # Errors
+/// `InvalidInput` if a value names what the network or the program does not have.
+pub fn of(
+    network: &NetworkRecord,
+    owner: Owner<'_>,
+    inherited: &Inherited,
+    gets: impl Fn(&str) -> Option<OsString>,
+) -> io::Result<Vec<(String, OsString)>> {
+    let settings = ProgramSettings::read(network)?;
+    let mut all = Tables::of(&settings, owner, &network.neurons).resolve(inherited, |part| match part {
+        Part::Text(text) => Ok(Some(text.into())),
+        Part::Variable(name) => Ok(gets(name)),
+        Part::Member(reference) => fact(network, reference).map(|value| Some(value.into())),
+    })?;
+
+    for (_, value) in all.iter_mut().filter(|(name, _)| name == shim::PYTHON_PATH) {
+        *value = shim::in_front_of(network, value)?;
+    }
+    Ok(all)
+}
+
+/// Checks that a program can get its variables, before a restart stops its old process.
+pub(crate) fn check(network: &NetworkRecord, owner: Owner<'_>) -> Result<(), ApiError> {
+    let role = match owner {
+        Owner::Neuron(neuron) if neuron.as_program().is_none() => return Ok(()),
+        Owner::Neuron(neuron) if neuron.is_validator() => Role::Validator,
+        Owner::Neuron(_) => Role::Miner,
+        Owner::Service(_) | Owner::Network => Role::Service,
+    };
+
+    let inherited = Inherited::of(&network.folder()).map_err(unreadable)?;
+    match of(network, owner, &inherited, |name| may_get(role, name, &inherited).then(OsString::new)) {
+        Err(error) if error.kind() == io::ErrorKind::InvalidInput => Err(ApiError::invalid(
+            error,
+            "Correct `env` in the network file, or give the network what it names.",
+        )),
+        checked => checked.map(drop).map_err(unreadable),
+    }
+}
+
+/// Completes the command of a program's wrapper with the inherited variables, and with those of the file.
+pub(crate) fn give(
+    command: &mut Command,
+    network: &NetworkRecord,
+    owner: Owner<'_>,
+    inherited: &Inherited,
+) -> io::Result<()> {
+    inherited.pass_on(command);
+    let program = match owner {
+        Owner::Service(service) => Some(service.as_program()),
+        Owner::Neuron(neuron) => neuron.as_program(),
+        Owner::Network => None,
+    };
+    let Some(program) = program else { return Ok(()) };
+
+    let gets = |name: &str| match name {
+        // The wrapper itself sets this for the program.
+        "HOME" => Some(user_home::of(&network.dir.join(program.name)).into()),
+        _ => command.get_envs().find(|(own, _)| *own == name)?.1.map(Into::into),
+    };
+    for (name, value) in of(network, owner, inherited, gets)? {
+        command.env(format!("{}{name}", wrapper::FOR_PROGRAM), value);
+    }
+    Ok(())
+}

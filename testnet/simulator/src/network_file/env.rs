@@ -1,0 +1,361 @@
+//! The key `env`: the variables that a network file sets for programs.
+//!
+//! A value is a [`Template`], which is stored as it is written. [`settings`] combines the tables that apply to one
+//! program. Whoever starts that program then fills in what only a running network knows: its members' addresses, and
+//! the variables that the program gets anyway.
+//!
+//! Rules:
+//! 1. The nearest table wins: a program's own, then that of its subnet, then that of the file.
+//! 2. `${NAME}` is the value that the program gets. Within `NAME`'s own value, it is the value that this one replaces.
+//! 3. `${name.port}`, `.hotkey`, `.coldkey` and `.uid` name a service or a neuron.
+//! 4. `$${` is a literal `${`. Any other `$` is text, because no shell reads a value.
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use std::{collections::BTreeMap, fmt, str::FromStr};
+
+/// The maximum number of variables in one table.
+const MAX_VARIABLES: usize = 256;
+
+/// The maximum length of a value, with the values of the file that it names. Linux allows 128 KiB.
+const MAX_VALUE_BYTES: usize = 64 << 10;
+
+/// Variables that only taonet itself reads, each with the key that has their effect.
+const OF_TAONET: [(&str, &str); 2] =
+    [("TAONET_MAX_SLEEP", "max_sleep"), ("TAONET_NEURON_TIMEOUT", "start_timeout")];
+
+/// One table `env`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Env(BTreeMap<String, Template>);
+
+/// The value of a variable.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Template {
+    written: String,
+    parts: Vec<Part>,
+}
+
+/// A piece of a value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Part {
+    /// Plain text.
+    Text(String),
+    /// The variable with this name.
+    Variable(String),
+    /// A fact about a service or a neuron.
+    Member(Reference),
+}
+
+/// Such as `${api.port}`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reference {
+    /// The name of the service or the neuron.
+    pub name: String,
+    /// What is wanted of it.
+    pub field: Field,
+}
+
+/// What a value can name of a service or a neuron.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Field {
+    /// The `PORT` of a service, or the port of a miner's axon.
+    Port,
+    /// The address of a neuron's hotkey.
+    Hotkey,
+    /// The address of a neuron's coldkey.
+    Coldkey,
+    /// A neuron's UID.
+    Uid,
+}
+
+impl Field {
+    pub(crate) const ALL: [Field; 4] = [Field::Port, Field::Hotkey, Field::Coldkey, Field::Uid];
+
+    fn name(self) -> &'static str {
+        match self {
+            Field::Port => "port",
+            Field::Hotkey => "hotkey",
+            Field::Coldkey => "coldkey",
+            Field::Uid => "uid",
+        }
+    }
+}
+
+impl fmt::Display for Reference {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "${{{}.{}}}", self.name, self.field.name())
+    }
+}
+
+impl Env {
+    /// Whether it sets nothing.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether it sets this variable.
+    pub fn sets(&self, name: &str) -> bool {
+        self.0.contains_key(name)
+    }
+
+    /// Sets a variable to plain text.
+    pub fn set_text(&mut self, name: &str, text: &str) {
+        let template = Template { written: text.replace("${", "$${"), parts: vec![Part::Text(text.into())] };
+        self.0.insert(name.to_owned(), template);
+    }
+
+    /// The pieces of all values, each with the name of its variable.
+    pub fn parts(&self) -> impl Iterator<Item = (&str, &Part)> {
+        self.0.iter().flat_map(|(name, value)| value.parts.iter().map(move |part| (name.as_str(), part)))
+    }
+}
+
+/// Whether a shell passes a variable with this name on to its programs.
+fn is_variable(name: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
+    name.bytes().all(is_allowed) && name.bytes().next().is_some_and(|first| !first.is_ascii_digit())
+}
+
+impl FromStr for Template {
+    type Err = String;
+
+    fn from_str(written: &str) -> Result<Template, String> {
+        if written.contains('\0') {
+            return Err("a variable cannot contain the character U+0000".to_owned());
+        }
+
+        let mut parts = Vec::new();
+        let mut rest = written;
+        while let Some((before, after)) = rest.split_once("${") {
+            if let Some(before) = before.strip_suffix('$') {
+                parts.push(Part::Text(format!("{before}${{")));
+                rest = after;
+                continue;
+            }
+
+            let unclosed = "`${` is not closed; add `}`, or write `$${` for the text `${`";
+            let (inside, after) = after.split_once('}').ok_or(unclosed)?;
+            parts.push(Part::Text(before.to_owned()));
+            parts.push(Part::named(inside)?);
+            rest = after;
+        }
+
+        parts.push(Part::Text(rest.to_owned()));
+        Ok(Template { written: written.to_owned(), parts })
+    }
+}
+
+impl Part {
+    /// Reads what stands between `${` and `}`.
+    fn named(inside: &str) -> Result<Part, String> {
+        if is_variable(inside) {
+            return Ok(Part::Variable(inside.to_owned()));
+        }
+
+        let reference = inside.split_once('.').and_then(|(name, field)| {
+            let field = Field::ALL.into_iter().find(|known| known.name() == field)?;
+            Some(Reference { name: name.to_owned(), field })
+        });
+        reference.map(Part::Member).ok_or_else(|| {
+            format!(
+                "`${{{inside:.64}}}` is neither a variable nor NAME.port, NAME.hotkey, NAME.coldkey or NAME.uid; no \
+                 shell reads this value, and `$${{` is the text `${{`"
+            )
+        })
+    }
+
+    /// What it adds to the length of a value. A name counts as its own length.
+    fn bytes(&self) -> usize {
+        match self {
+            Part::Text(text) | Part::Variable(text) => text.len().max(1),
+            Part::Member(reference) => reference.name.len().max(1),
+        }
+    }
+}
+
+impl Serialize for Template {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        self.written.serialize(to)
+    }
+}
+
+impl<'de> Deserialize<'de> for Template {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Template, D::Error> {
+        let written = match toml::Value::deserialize(from)? {
+            toml::Value::String(text) => text,
+            toml::Value::Integer(number) => number.to_string(),
+            toml::Value::Boolean(flag) => flag.to_string(),
+            // A float would lose its spelling: the version 3.10 would become 3.1.
+            _ => return Err(de::Error::custom("the value of a variable is text; put it in quotes")),
+        };
+        written.parse().map_err(de::Error::custom)
+    }
+}
+
+/// The name of a variable that a table may set.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[serde(try_from = "String")]
+struct Name(String);
+
+impl TryFrom<String> for Name {
+    type Error = String;
+
+    fn try_from(name: String) -> Result<Name, String> {
+        if let Some((_, key)) = OF_TAONET.iter().find(|(own, _)| *own == name) {
+            return Err(format!("programs do not read {name}; use the key `{key}`"));
+        }
+        if !is_variable(&name) {
+            let rule = "use letters, digits and _, and do not begin with a digit";
+            return Err(format!(
+                "invalid name of a variable `{:.64}`; {rule}",
+                name.escape_debug().to_string()
+            ));
+        }
+        Ok(Name(name))
+    }
+}
+
+impl<'de> Deserialize<'de> for Env {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Env, D::Error> {
+        let all = BTreeMap::<Name, Template>::deserialize(from)?;
+        if all.len() > MAX_VARIABLES {
+            let count = all.len();
+            return Err(de::Error::custom(format!(
+                "`env` has {count} variables, but the limit is {MAX_VARIABLES}"
+            )));
+        }
+        Ok(Env(all.into_iter().map(|(Name(name), value)| (name, value)).collect()))
+    }
+}
+
+/// A variable that the file sets for one program. The variables among its parts are those that the file does not set.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Setting<'e> {
+    /// The name of the variable.
+    pub name: &'e str,
+    /// The index of the table that it comes from.
+    pub table: usize,
+    /// Its value.
+    pub parts: Vec<&'e Part>,
+}
+
+/// Why a variable has no value.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Unresolved<'e> {
+    /// The name of the variable.
+    pub name: &'e str,
+    /// The index of the table that has it.
+    pub table: usize,
+    /// What is wrong.
+    pub sentence: String,
+}
+
+/// What these tables set for a program. The nearest table comes last.
+///
+/// # Errors
+/// Values name each other in a circle, or one becomes too long.
+pub fn settings<'e>(tables: &[&'e Env]) -> Result<Vec<Setting<'e>>, Unresolved<'e>> {
+    let mut nearest = BTreeMap::new();
+    for (index, table) in tables.iter().enumerate() {
+        nearest.extend(table.0.keys().map(|name| (name.as_str(), index)));
+    }
+
+    let mut expansion = Expansion { tables, known: BTreeMap::new() };
+    let setting = |(name, table)| Ok(Setting { name, table, parts: expansion.of(name, table)? });
+    nearest.into_iter().map(setting).collect()
+}
+
+/// Replaces the names of the file's own variables by their values.
+struct Expansion<'t, 'e> {
+    tables: &'t [&'e Env],
+    /// The values by name and table. One that is being expanded is `None`.
+    known: BTreeMap<(&'e str, usize), Option<Vec<&'e Part>>>,
+}
+
+impl<'e> Expansion<'_, 'e> {
+    /// The value that a table gives to a variable.
+    fn of(&mut self, name: &'e str, table: usize) -> Result<Vec<&'e Part>, Unresolved<'e>> {
+        let unresolved = |sentence| Unresolved { name, table, sentence };
+        if let Some(known) = self.known.get(&(name, table)) {
+            return known.clone().ok_or_else(|| unresolved(format!("{name} is defined through itself")));
+        }
+        self.known.insert((name, table), None);
+
+        let env: &'e Env = self.tables[table];
+        let mut parts = Vec::new();
+        let mut bytes = 0;
+        for part in &env.0[name].parts {
+            let more = match part {
+                Part::Variable(other) => {
+                    let searched = if other == name { &self.tables[..table] } else { self.tables };
+                    match searched.iter().rposition(|env| env.sets(other)) {
+                        Some(found) => self.of(other, found)?,
+                        None => vec![part],
+                    }
+                }
+                _ => vec![part],
+            };
+
+            bytes += more.iter().map(|part| part.bytes()).sum::<usize>();
+            if bytes > MAX_VALUE_BYTES {
+                return Err(unresolved(format!(
+                    "{name} is longer than the limit of {MAX_VALUE_BYTES} bytes"
+                )));
+            }
+            parts.extend(more);
+        }
+
+        self.known.insert((name, table), Some(parts.clone()));
+        Ok(parts)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The settings of these tables. What is left to fill in stands in angle brackets.
+    fn shown(tables: &[&str]) -> Result<String, String> {
+        let read = |text: &&str| toml::from_str::<Env>(text).map_err(|error| error.message().to_owned());
+        let tables = tables.iter().map(read).collect::<Result<Vec<_>, _>>()?;
+        let show = |part: &&Part| match part {
+            Part::Text(text) => text.clone(),
+            Part::Variable(name) => format!("<{name}>"),
+            Part::Member(reference) => format!("<{reference}>"),
+        };
+
+        let all = settings(&Vec::from_iter(&tables)).map_err(|unresolved| unresolved.sentence)?;
+        let lines =
+            all.iter().map(|one| format!("{}={}", one.name, String::from_iter(one.parts.iter().map(show))));
+        Ok(Vec::from_iter(lines).join(" "))
+    }
+
+    #[test]
+    fn a_name_means_what_the_program_gets() {
+        for (tables, expected) in [
+            (&["A = 1\nB = true", "A = 'x'"][..], "A=x B=true"),
+            (&["A = '$x $$ $${y} $$${z} }'"], "A=$x $$ ${y} $${z} }"),
+            (&["P = 'a:${P}'", "", "P = 'b:${P}'"], "P=b:a:<P>"),
+            (&["HOST = 'a'\nURL = '${HOST}:${api.port}'", "HOST = 'b'"], "HOST=b URL=b:<${api.port}>"),
+        ] {
+            assert_eq!(shown(tables).as_deref(), Ok(expected));
+        }
+    }
+
+    #[test]
+    fn a_wrong_value_says_what_is_wrong() {
+        let doubling = String::from_iter((0..60).map(|at| format!("A{at} = '${{A{0}}}${{A{0}}}'\n", at + 1)));
+        for (table, says) in [
+            ("A = '${B'", "is not closed"),
+            ("A = '${B:-x}'", "no shell reads"),
+            ("A = '${api.url}'", "NAME.port"),
+            ("A = 3.10", "in quotes"),
+            ("a-b = 'x'", "invalid name"),
+            ("TAONET_MAX_SLEEP = '1s'", "`max_sleep`"),
+            ("A = '${B}'\nB = '${A}'", "A is defined through itself"),
+            (&doubling, "longer than the limit"),
+        ] {
+            let error = shown(&[table]).expect_err(table);
+            assert!(error.contains(says), "{error}");
+        }
+    }
+}

@@ -1,0 +1,231 @@
+//! The variables of a program: those of the network file's `env`, and those that it inherits from `up`.
+
+use super::write;
+use crate::support::home::{Home, TAONET, refused, run, said, text, until};
+use std::{collections::BTreeMap, fs, os::unix::fs::PermissionsExt, path::Path, process::Command};
+
+/// A command that writes its variables into the file `NAME.env` beside the network's folder.
+const SHOW: &str = "f=$TAONET_HOME/${BT_WALLET:-service}; env >$f.new; mv $f.new $f.env";
+
+fn project(home: &Home, text: &str) -> String {
+    fs::create_dir_all(home.0.path().join("project")).expect("a folder");
+    write(home, "project/lab.toml", &text.replace("SHOW", SHOW))
+}
+
+/// Waits until a program has shown its variables, and takes them.
+fn seen(home: &Home, name: &str) -> BTreeMap<String, String> {
+    let file = home.0.path().join(format!("{name}.env"));
+    until("the program has shown its variables", || file.exists());
+    let text = fs::read_to_string(&file).expect("readable");
+    fs::remove_file(file).expect("removed");
+    text.lines()
+        .filter_map(|line| line.split_once('='))
+        .map(|(name, value)| (name.into(), value.into()))
+        .collect()
+}
+
+/// Runs a command that must succeed, with further variables.
+fn run_with(home: &Home, variables: &[(&str, &str)], line: &str) {
+    let mut command = Command::new(TAONET);
+    command.args(line.split(' ')).env("TAONET_HOME", home.0.path()).envs(variables.iter().copied());
+    let output = command.output().expect("taonet runs");
+    assert!(output.status.success(), "{line}: {}", said(&output));
+}
+
+#[test]
+fn the_nearest_value_wins_and_can_name_members_and_variables() {
+    let home = Home::new();
+    let file = project(
+        &home,
+        r#"
+        network.authorities = 1
+        service = [{ name = "api", command = 'SHOW', env = { OWN_PORT = "${PORT}" } }]
+        [env]
+        LEVEL = "file"
+        LIST = "file:${LIST}"
+        AXON = "${BT_AXON_PORT}"
+        FACTS = "${api.port} ${mia.port} ${judge.hotkey} ${judge.coldkey} ${mia.uid}"
+        PLAIN = "$${HOME} $HOME `id` 'a'"
+        PYTHONPATH = "stubs"
+        [[subnet]]
+        name = "s"
+        env = { LEVEL = "subnet", LIST = "subnet:${LIST}" }
+        validators = [{ name = "judge", stake = "1000", command = false }]
+        miners = [
+          { name = "mia", uid = 7, wait = false, command = 'SHOW', env = { LEVEL = "own", CACHE = "${HOME}/c" } },
+          { name = "max", wait = false, command = 'SHOW' },
+        ]"#,
+    );
+    run_with(&home, &[("LEVEL", "shell"), ("LIST", "shell")], &format!("up -d --no-sync --setup {file}"));
+    let [api, mia, max] = ["service", "mia", "max"].map(|name| seen(&home, name));
+
+    assert_eq!([&api, &max, &mia].map(|one| &one["LEVEL"]), ["file", "subnet", "own"]);
+    assert_eq!(mia["LIST"], "subnet:file:shell");
+    assert_eq!(mia["PLAIN"], "${HOME} $HOME `id` 'a'");
+    assert_eq!(mia["CACHE"], format!("{}/c", mia["HOME"]));
+    assert_eq!(mia["PYTHONPATH"], format!("{}:stubs", mia["TAONET_SHIM"]));
+    assert_eq!((&max["AXON"], api.get("AXON")), (&max["BT_AXON_PORT"], None));
+    assert_eq!(api["OWN_PORT"], api["PORT"]);
+
+    let judge = &run(&home, "subnets metagraph 1")["neurons"][0];
+    let [hotkey, coldkey] = ["hotkey", "coldkey"].map(|key| text(judge, key));
+    assert_eq!(api["FACTS"], format!("{} {} {hotkey} {coldkey} 7", api["PORT"], mia["BT_AXON_PORT"]));
+
+    // Programs that come later get the shared values too.
+    let added = home.taonet(&["net", "add", "new", "--miner", "--no-wait", "--run", SHOW]);
+    assert!(added.status.success(), "{}", said(&added));
+    assert_eq!(seen(&home, "new")["LIST"], "subnet:file:shell");
+    assert!(home.taonet(&["run", "--neuron", "judge", "--", "sh", "-c", SHOW]).status.success());
+    assert_eq!(seen(&home, "judge")["FACTS"], api["FACTS"]);
+}
+
+#[test]
+fn a_value_can_name_each_variable_that_taonet_gives() {
+    let home = Home::new();
+    let file = |env: &str| {
+        let miner = format!("{{ name = 'mia', wait = false, command = 'SHOW', env = {{ {env} }} }}");
+        project(&home, &format!("network.authorities = 1\n[[subnet]]\nname = 's'\nminers = [{miner}]"))
+    };
+    home.up(&["--setup", &file("")]);
+    let mut given = seen(&home, "mia");
+    let documented =
+        fs::read_to_string(crate::support::root().join("docs/spec/programs.md")).expect("a page");
+    let table = documented.split("\n## ").nth(1).expect("the first section");
+    given.retain(|name, _| table.contains(&format!("`{name}`")));
+    assert!(given.len() > 20, "{given:?}");
+
+    file(&Vec::from_iter(given.keys().map(|name| format!("COPY_{name} = '${{{name}}}'"))).join(", "));
+    run(&home, "restart mia");
+    let now = seen(&home, "mia");
+    for name in given.keys() {
+        assert_eq!(now[&format!("COPY_{name}")], now[name], "{name}");
+    }
+}
+
+#[test]
+fn a_wrong_name_is_refused_with_its_line_before_anything_starts() {
+    let home = Home::new();
+    for (service, miner, says) in [
+        ("", "env.A = '${apu.port}'", "line 6, … there is no service or neuron `apu`; did you mean `api`?"),
+        ("", "env.A = '${NO_SUCH_VARIABLE}'", "line 6, … the variable NO_SUCH_VARIABLE is not set"),
+        ("", "env.A = '${api.hotkey}'", "api is a service, so it has only a port"),
+        ("", "env = { A = '${B}', B = '${A}' }", "A is defined through itself"),
+        ("env.A = '${BT_AXON_PORT}'", "", "line 2, … taonet gives BT_AXON_PORT to other programs"),
+        ("}, { name = 'MIA-1', command = 'true'", "", "a neuron or another service has that name"),
+        ("}, { name = 'n1', command = 'true'", "", "would take it for a node"),
+        ("}, { name = 'x', command = 'curl :${api.port}'", "", "a shell reads the command"),
+    ] {
+        let comma = |more: &str| if more.starts_with("env") { format!(", {more}") } else { more.to_owned() };
+        let text = format!(
+            "network.authorities = 1\nservice = [{{ name = 'api', command = 'SHOW'{} }}]\n[[subnet]]\nname = 's'\n\
+             miners = [\n{{ name = 'mia', count = 2, wait = false, command = 'true'{} }}]",
+            comma(service),
+            comma(miner)
+        );
+        let says = Vec::from_iter(says.split(" … "));
+        let output = home.taonet(&["up", "-d", "--setup", &project(&home, &text)]);
+        assert!(
+            !output.status.success() && says.iter().all(|part| said(&output).contains(part)),
+            "{}",
+            said(&output)
+        );
+        assert!(!home.0.path().join("service.env").exists());
+    }
+}
+
+/// Whether any file below a folder has this text.
+fn is_stored(folder: &Path, secret: &str) -> bool {
+    let found = Command::new("grep").args(["-rqs", secret]).arg(folder).status();
+    found.expect("grep runs").success()
+}
+
+#[test]
+fn a_restarted_program_gets_the_environment_of_up_which_ends_with_the_network() {
+    let home = Home::new();
+    let miner = "{ name = 'mia', wait = false, command = 'SHOW; exec sleep 600' }";
+    let file =
+        project(&home, &format!("network.authorities = 1\n[[subnet]]\nname = 's'\nminers = [{miner}]"));
+    let of_up = [("API_URL", "mock"), ("TOKEN", "secret-1"), ("PYTHONPATH", "stubs")];
+    run_with(&home, &of_up, &format!("up -d --no-sync --name lab --setup {file}"));
+    let first = seen(&home, "mia");
+
+    run(&home, "kill all");
+    run_with(&home, &[("API_URL", "production"), ("EXTRA", "1"), ("PYTHONPATH", "other")], "restart all");
+    let second = seen(&home, "mia");
+    assert_eq!(["API_URL", "TOKEN", "EXTRA"].map(|name| &second[name]), ["mock", "secret-1", "1"]);
+    assert_eq!(second["PYTHONPATH"], first["PYTHONPATH"]);
+
+    let stored = fs::metadata(home.0.path().join("lab/.environment")).expect("a file");
+    assert_eq!(stored.permissions().mode() & 0o777, 0o600);
+    run(&home, "down --keep lab");
+    assert!(!is_stored(home.0.path(), "secret-1"));
+
+    run_with(&home, &[("TOKEN", "secret-2")], "up -d --no-sync --name lab");
+    seen(&home, "mia");
+    run(&home, "restart mia");
+    let resumed = seen(&home, "mia");
+    assert_eq!((resumed["TOKEN"].as_str(), resumed.get("API_URL")), ("secret-2", None));
+
+    run(&home, "down lab");
+    assert!(home.0.path().join("networks.trash").exists() && !is_stored(home.0.path(), "secret-2"));
+}
+
+#[test]
+fn a_scenario_takes_services_and_variables_from_its_network_file() {
+    let home = Home::new();
+    let file = home.0.path().join("shown").display().to_string();
+    project(
+        &home,
+        &format!(
+            "start_timeout = '5min'\nenv.WORD = 'shared'\nnetwork.authorities = 1\n\
+             service = [{{ name = 'job', command = 'echo $WORD >{file}' }}]\n\
+             [[subnet]]\nname = 's'\nminers = [{{ name = 'mia' }}]"
+        ),
+    );
+    let scenario = "schema = 1\nname = 'x'\nsetup = 'lab.toml'\ntime.until = { blocks = 2 }\n\
+        [[assert]]\nexpr = 'height() > 0'";
+    let scenario = write(&home, "project/x.toml", scenario);
+
+    run(&home, &format!("scenario run {scenario}"));
+    assert!(!Path::new(&file).exists(), "a simulation runs no service");
+    run(&home, &format!("scenario run {scenario} --on processes"));
+    assert_eq!(fs::read_to_string(file).expect("written"), "shared\n");
+}
+
+#[test]
+fn an_exported_script_sets_the_variables() {
+    let home = Home::new();
+    let file = project(
+        &home,
+        r#"network.authorities = 1
+        env = { A = "it's ${OUTER} $x", OUTER = "in:${OUTER}" }
+        [[subnet]]
+        name = "s"
+        miners = [{ name = "bo" }, { name = "mia", command = 'echo "$A" $U', env = { U = "${mia.uid}" } }]"#,
+    );
+    let folder = home.0.path().join("exported");
+    run(&home, &format!("export nodes {} --setup {file}", folder.display()));
+    let script = Command::new(folder.join("neurons/mia.sh")).env("OUTER", "out").output().expect("it runs");
+    assert_eq!(String::from_utf8_lossy(&script.stdout), "it's in:out $x 1\n");
+}
+
+#[test]
+fn only_a_miner_with_earns_false_may_earn_nothing() {
+    let home = Home::new();
+    let up = |key: &str| {
+        let miner = "command = 'taonet axon set 1 --ip 127.0.0.1 --port 9'";
+        let text = format!(
+            "network = {{ authorities = 1, slot_ms = 20 }}\n[[subnet]]\nname = 's'\ntempo = 4\n\
+             validators = [{{ name = 'judge', stake = '1000', command = '{}' }}]\n\
+             miners = [{{ name = 'good', {miner} }}, {{ name = 'poor', {miner}{key} }}]",
+            super::JUDGE
+        );
+        format!("up --until-epoch 1 --setup {}", project(&home, &text))
+    };
+    refused(
+        &home,
+        &up(""),
+        "poor earned nothing in the last epoch; if that is intended, set `earns = false`",
+    );
+    run(&home, &up(", earns = false"));
+}

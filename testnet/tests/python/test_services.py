@@ -1,0 +1,106 @@
+"""Services and `env` in a test. `launch/test_backend.py` has a subnet with a real database."""
+
+import re
+import stat
+import sys
+from urllib.request import urlopen
+
+import pytest
+
+from taonet import Sim, TaonetError
+
+WEB = {"name": "web", "command": f"exec {sys.executable} -m http.server $PORT --bind 127.0.0.1"}
+
+
+def network(*services, miner=None, **keys):
+    miners = [{"name": "m", "wait": False, "command": "exec sleep 600", **(miner or {})}]
+    subnet = {"name": "s", "miners": miners}
+    return {"network": {"authorities": 1}, "service": list(services), "subnet": [subnet], **keys}
+
+
+def test_a_test_reaches_a_service_and_its_env_wins_over_the_files(taonet):
+    miner = {"command": "echo $A $B $C >out.new; mv out.new out; exec sleep 600", "env": {"A": "own", "B": "own"}}
+    net = taonet.up(network(WEB, miner=miner, env={"C": "${A}:${web.port}"}), env={"A": "test"})
+
+    def seen():
+        net.until((net.folder("m") / "workdir/out").exists)
+        with urlopen(f"http://127.0.0.1:{net.port('web')}/out") as response:
+            return response.read().decode().split()
+
+    assert seen() == ["test", "own", f"test:{net.port('web')}"]
+    assert net.environment()["C"] == f"test:{net.port('web')}"
+    with pytest.raises(TaonetError, match="Known names: web, m"):
+        net.port("wbe")
+
+
+def test_a_crashed_service_fails_the_test_unless_it_may_crash(taonet):
+    command = "until [ -e go ]; do sleep 0.01; done; echo the queue is gone; exit 3"
+    net = taonet.up(network({"name": "worker", "command": command, "wait": False}))
+    net.check()
+
+    (net.folder("worker") / "workdir/go").touch()
+    with pytest.raises(TaonetError, match="(?s)worker: the service exited.*the queue is gone"):
+        net.until(lambda: False)
+    with pytest.raises(TaonetError, match="worker: the service exited"):
+        net.check()
+    assert net.crashed() == ["worker"]
+
+    net.may_crash("worker")
+    net.epochs(1)
+    net.check()
+
+
+def test_a_killed_service_fails_nothing_and_a_revert_leaves_services_alone(taonet):
+    net = taonet.up(network({"name": "once", "command": "echo ran"}, WEB))
+    net.checkpoint("start")
+    net.kill("web")
+    net.epochs(1)
+    net.revert("start")
+    assert [one["state"] for one in net.run("status")["services"]] == ["finished", "killed"]
+    assert net.logs("once").count("ran") == 1
+
+    net.restart("web")
+    urlopen(f"http://127.0.0.1:{net.port('web')}").close()
+
+
+def test_a_python_service_keeps_the_shim_and_sleeps_briefly(taonet):
+    code = "import sys, time; time.sleep(600); print(sys.path[1:3], 'taonet_other_chains' in sys.modules)"
+    service = {"name": "job", "command": f'{sys.executable} -c "{code}"', "max_sleep": "10ms"}
+    net = taonet.up(network(service | {"env": {"PYTHONPATH": "stubs"}}))
+    assert re.search(r"/\.shim', '[^']*/stubs'] True", net.logs("job")), net.logs("job")
+
+
+def test_a_sim_ignores_the_keys_for_programs():
+    keys = {"env": {"A": "${UNSET_VARIABLE}"}, "start_timeout": "1s"}
+    description = network(WEB, miner={"command": False, "earns": False}, **keys)
+    with Sim(description) as sim:
+        sim.epochs(1)
+    with pytest.raises(TaonetError, match="a Sim runs no programs"):
+        Sim(description, overrides={"service.web.wait": False})
+
+
+@pytest.fixture(scope="module")
+def shared(taonet_module):
+    # A snapshot of running programs would find the two counters of the writer far apart.
+    setup = "mkdir -p -m 700 db; mkdir -p -m 500 frozen; echo setup >>db/order"
+    writer = "echo writer >>db/order; while :; do echo >>db/a; echo >>db/z; done"
+    check = "[ ! -e db/a ] || echo $(($(wc -l <db/a) - $(wc -l <db/z))) >db/gap"
+    services = [("setup", f"{setup}; {check}", True), ("writer", writer, False)]
+    net = taonet_module.up(network(*(dict(zip(["name", "command", "wait"], one)) for one in services), WEB))
+    net.until((net.folder("writer") / "workdir/db/z").exists)
+    return net
+
+
+@pytest.mark.parametrize("turn", range(3))
+def test_a_reset_restores_the_files_and_runs_all_services_again(shared, turn):
+    files = shared.folder("setup") / "workdir"
+    expected = ["setup", "writer"] * (2 if turn else 1)
+    shared.until(lambda: (files / "db/order").read_text().split() == expected)
+
+    assert [stat.S_IMODE((files / name).stat().st_mode) for name in ("db", "frozen")] == [0o700, 0o500]
+    assert not (files / "of-a-test").exists()
+    assert not turn or (files / "db/gap").read_text() in ("0\n", "1\n")
+    urlopen(f"http://127.0.0.1:{shared.port('web')}").close()
+
+    (files / "of-a-test").touch()
+    shared.kill("web", "writer")
