@@ -107,8 +107,8 @@ class Taonet(Auditor, Driller):
         """Starts a network from a file or a dict, or the built-in one, and waits until its programs are ready.
 
         `file` is looked up in `folder`, and then in the current folder. `options` and `blocks` are passed to
-        `taonet up`. `env` sets variables for the programs, and wins over the file's. `runtime` is a number such as 425, or
-        `"latest"`.
+        `taonet up`. `env` sets variables for the programs, and wins over the file's. `runtime` is a number such as
+        425, or `"latest"`.
 
         `params` sets parameters of the network and of all subnets, in the units of `AnyNetwork.params`. It may also be
         a subnet's hyperparameters as the SDK returns them, or as `btcli` prints them in JSON. `overrides`

@@ -6,7 +6,6 @@ import sys
 from urllib.request import urlopen
 
 import pytest
-
 from taonet import Sim, TaonetError
 
 WEB = {"name": "web", "command": f"exec {sys.executable} -m http.server $PORT --bind 127.0.0.1"}
