@@ -133,8 +133,8 @@ class Validator:
             return allowed
         weights = self.scoring.weights(self.miners(metagraph))
         if not any(weights.values()):
-            log.warning("block %d: no UID has a weight above 0, so any older weights stay in effect", metagraph.block)
-            return None
+            # `Scoring` cannot burn if no miner serves, or the owner has no UID. A weight on oneself pays nobody either.
+            weights = {(metagraph.by_hotkey(metagraph.owner_hotkey) or me).uid: 1}
         # The SDK commits the weights if the subnet has commit-reveal, and the chain reveals them.
         uids, values = list(weights), list(weights.values())
         self.chain.send(bt.SetWeights(netuid=metagraph.netuid, uids=uids, weights=values, version_key=VERSION))

@@ -299,6 +299,15 @@ def test_a_sim_and_the_validator_burn_the_emission_when_all_miners_fall_silent(t
         assert net["owner"].withheld == pytest.approx(net["owner"].emission) and net["owner"].emission > 0
 
 
+@pytest.mark.filterwarnings("ignore:.*gives weight to its own UID")
+@pytest.mark.parametrize("absent", [["smart", "lazy"], ["smart", "lazy", "owner"]], ids=" ".join)
+def test_the_validator_sets_weights_before_any_miner_serves(taonet, absent):
+    net = taonet.up("subnet.toml", overrides={f"subnet.0.miners.{name}": None for name in absent})
+    net.epochs(3)
+    assert net.events("TimelockedWeightsRevealed", since=1)
+    assert "owner" in absent or net["owner"].incentive == 1
+
+
 def test_the_programs_outlast_their_node(taonet):
     net = taonet.up("subnet.toml", overrides={"subnet.0.miners.lazy": None})
     # The node is killed while the validator waits for the block of its weights.
