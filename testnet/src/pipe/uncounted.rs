@@ -157,6 +157,7 @@ impl Check {
         // A revert may have undone the block of an excuse.
         excuses.retain(|excuse| excuse.block <= self.after);
         let mut findings = self.dropped(facts, &mut excuses, names);
+        excuses.retain(|excuse| !excuse.has_permit_again(facts.state));
 
         unrevealed.update(facts, self.after, self.occasion == Occasion::Warp);
         if self.occasion == Occasion::End {
@@ -297,6 +298,12 @@ impl Excuse {
 
         excuses.push(self);
         true
+    }
+
+    /// Whether the validator has got back the permit that it had lost. To lose it again is then a new change.
+    fn has_permit_again(&self, state: &dyn StateRead) -> bool {
+        let uid = neurons::uid(state, self.netuid, &self.hotkey);
+        self.cause == Cause::Permit && uid.is_some_and(|uid| epochs::has_permit(state, self.netuid, uid))
     }
 }
 

@@ -213,6 +213,9 @@ impl ValidatorHistory {
 
     fn note_reveals(&mut self, validator: &Neuron, own_netuid: u16, subnet: &Subnet, events: &[Event]) {
         let Some(own) = subnet.neuron(&validator.hosted.key.account()) else { return };
+        if own.permit {
+            self.first_losses.remove(&Cause::Permit);
+        }
 
         for event in events {
             if let Some((netuid, cause)) = Cause::in_event(event)

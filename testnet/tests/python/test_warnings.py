@@ -138,6 +138,21 @@ def overtaken_by_two_kinds_of_change(sim):
     assert len({event.fields["error"] for event in sim.events("TimelockedWeightsDropped")}) == 2
 
 
+def outbid_in_a_row(sim):
+    """A rival takes the only permit three times, each time before a commit is revealed."""
+    sim.register("rival")
+    sim.fund("rival", 1_000)
+    sim.epochs(3)
+    position = "-k", "rival", "-H", "rival", "-u", 5
+    for _ in range(3):
+        sim.send("stake", "add", *position, "--amount", 500)
+        sim.epochs(1)
+        sim.send("stake", "remove", *position, "--all")
+        sim.epochs(1)
+    sim.epochs(3)
+    assert len(sim.events("TimelockedWeightsDropped")) == 3
+
+
 def ending_with(stop):
     def run(sim):
         sim.epochs(1)
@@ -338,6 +353,7 @@ CASES = {
     ),
     "overtaken in a row": (network(both, HIDDEN), overtaken_in_a_row, None),
     "overtaken by two kinds of change": (network(both, HIDDEN), overtaken_by_two_kinds_of_change, None),
+    "outbid in a row": (network(both, HIDDEN | {"max_allowed_validators": 1}, stake=10), outbid_in_a_row, None),
     "several commits overtaken at once": (
         network(both, HIDDEN | {"reveal_period": 3}),
         lambda sim: (new_version_key(sim), epochs(sim)),

@@ -13,7 +13,7 @@ pub enum Cause {
     VersionKey,
     /// The block in which the commit is due.
     Schedule,
-    /// The validator's permit.
+    /// The validator's permit. Stakes change it without an event, so getting it back counts as a change too.
     Permit,
 }
 

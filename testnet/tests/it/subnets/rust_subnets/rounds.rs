@@ -3,7 +3,7 @@
 use super::{network, nodes, on_both_backends};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use taonet_neuron::{Miner, Request, Result, Round, Subnet, Validator, Weights};
-use taonet_testkit::{Backend, Builder, Call, Testnet};
+use taonet_testkit::{Alpha, Backend, Builder, Call, Testnet};
 
 on_both_backends!(weights_that_do_not_count_fail_the_check_until_they_do, dropped_weights_fail_the_run);
 
@@ -110,6 +110,33 @@ fn each_change_excuses_the_commits_that_it_overtakes() -> Result<()> {
     assert!(net.log("judge")?.matches("IncorrectWeightVersionKey").count() > 1);
 
     net.run_epochs(2)?;
+    Ok(net.check_rounds()?)
+}
+
+#[test]
+fn each_loss_of_the_permit_excuses_the_commits_that_it_overtakes() -> Result<()> {
+    let network = two_miners().param("commit_reveal_enabled", true).param("max_allowed_validators", 1);
+    let mut net = start(Backend::Sim, network)?;
+    net.run_epochs(3)?;
+
+    // The only permit follows the stake to ann, and back.
+    let netuid = net.view().netuid("ping")?;
+    let (judge, ann) = (net.view().account("judge.hot")?, net.view().account("ann.hot")?);
+    for (origin_hotkey, destination_hotkey, alpha) in [(judge, ann, 4_000), (ann, judge, 3_900)].repeat(3) {
+        let call = Call::MoveStake {
+            origin_hotkey,
+            destination_hotkey,
+            origin_netuid: netuid,
+            destination_netuid: netuid,
+            amount: Alpha::whole(alpha),
+            min_received: Alpha::ZERO,
+        };
+        net.submit("judge", call)?;
+        net.run_epochs(1)?;
+    }
+    assert!(net.log("judge")?.matches("NeuronNoValidatorPermit").count() > 1);
+
+    net.run_epochs(3)?;
     Ok(net.check_rounds()?)
 }
 
