@@ -126,9 +126,7 @@ impl Known {
         }
 
         self.guests = guests(global);
-        let line = |guest: &GuestNode| Named::line(guest.account, &guest.name, "");
-        let guest_lines: String = self.guests.iter().map(line).collect();
-        self.add_nodes(&guest_lines);
+        self.add_nodes(&guest_lines(&self.guests));
 
         self.add(&first);
         self.in_use = self.add(&network).iter().filter_map(|entry| entry.uri.clone()).collect();
@@ -230,6 +228,10 @@ fn guests(global: &Global) -> Vec<GuestNode> {
     guests
 }
 
+fn guest_lines(guests: &[GuestNode]) -> String {
+    guests.iter().map(|guest| Named::line(guest.account, &guest.name, "")).collect()
+}
+
 /// The URIs of the neurons whose names every network knows.
 pub(super) fn built_in_hotkeys() -> impl Iterator<Item = &'static str> {
     DEV_VALIDATORS.iter().map(|(uri, ..)| *uri).chain(DEV_MINERS.iter().map(|(uri, _)| *uri))
@@ -259,7 +261,7 @@ pub(crate) fn of_network(global: &Global) -> String {
 /// All names, as the table that explanations use.
 pub(crate) fn table(global: &Global, words: &[String]) -> explain::Names {
     let Lines { first, network, last, nodes, .. } = Lines::read(global, words);
-    let text = [first, network, last, nodes].concat();
+    let text = [first, network, last, nodes, guest_lines(&guests(global))].concat();
 
     // Only the first entry of each name counts.
     let mut taken = HashSet::new();

@@ -52,6 +52,8 @@ fn a_guest_follows_the_manual_to_a_seat_into_jail_and_back() {
 
     let printed = String::from_iter(to_join.iter().map(|line| net.ask_from(&guest.home, line, true)));
     assert!(printed.contains("guest has 24.10 % of the voting power"), "{printed}");
+    let stake = net.ask_from(&guest.home, "explain stake guest", true);
+    assert!(stake.contains("Stake of guest"), "{stake}");
     net.run("dev mine 80");
     assert!(net.ask_from(&guest.home, &list, true).contains("guest 24.10 %"));
 
