@@ -7,7 +7,7 @@ use crate::error::{
 };
 use std::cmp::Reverse;
 use taonet_chain::{
-    AccountId, Call, CallError, Inner,
+    AccountId, Call, CallError, ConsensusMode, Inner,
     ledger::{
         authorities,
         governance::{HOLDERS, governance},
@@ -140,6 +140,11 @@ impl FailedCall<'_> {
         }
         if self.omitted_hotkey().is_none() && !self.has_coldkey_as_hotkey() {
             return self.claim_hotkey();
+        }
+
+        // Without elections, the signer would own a node's key for good, and win no seat.
+        if authorities::era(state).next_mode != ConsensusMode::Stake {
+            return Some(Vec::new());
         }
 
         let candidates = authorities::candidates(state);

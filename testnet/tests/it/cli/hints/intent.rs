@@ -69,6 +69,12 @@ fn the_stake_for_a_threshold_follows_from_the_gap() {
 }
 
 #[test]
+fn no_node_is_proposed_as_a_candidate_where_authorities_are_appointed() {
+    let hint = Shell::on_network(&[]).says("authorities join", "appoints its authorities");
+    assert!(!hint.contains("associate-hotkey"), "{hint}");
+}
+
+#[test]
 fn a_corrected_command_is_not_confirmed_in_advance() {
     let shell = Shell::on_network(&[]);
     for yes in ["-y", "--yes"] {
