@@ -63,7 +63,7 @@ fn stakes(account: &proto::Account, names: &Names) -> String {
     if account.stakes.iter().all(|stake| proceeds(stake).is_some()) {
         return table;
     }
-    let command = pastable(format!("taonet explain stake {}", names.of(&account.account)));
+    let command = pastable(format!("taonet explain stake {}", names.exact_of(&account.account)));
     table + &legend(format!("{WHY_NO_QUOTE}\nTo see what it is worth: {command}\n"))
 }
 

@@ -41,6 +41,16 @@ fn a_stake_that_is_too_large_for_one_order_is_not_worth_zero() {
 }
 
 #[test]
+fn a_hotkeys_stake_without_a_quote_leads_to_the_hotkey_and_not_to_its_owner() {
+    let net = Net::new();
+    net.run("dev fund //pat 5000000; stake transfer -u 1 -k //Alice -H val-a --dest //pat --amount 6000");
+    net.run("stake add -u 1 -k pat -H val-a --amount 3000000");
+    net.run("stake transfer -u 1 -k pat -H val-a --dest val-b.hot --amount 9000");
+
+    net.says("stake list val-b.hot", &["α no quote", "taonet explain stake val-b.hot"]);
+}
+
+#[test]
 fn an_amount_is_said_to_reach_a_limit_only_if_it_does() {
     let net = Net::new();
     let reaches = "can be traded before the price reaches";
