@@ -113,7 +113,9 @@ fn a_suggestion_is_near_in_spelling_or_in_meaning_or_absent() {
 #[test]
 fn a_term_has_its_other_names_and_the_default_of_new_networks() {
     let home = Home::new();
-    for (term, says) in [("snapshot", "taonet dev checkpoints"), ("runtime", "Default: 495.")] {
+    for (term, says) in
+        [("snapshot", "taonet dev checkpoints"), ("snapshot", "behind"), ("runtime", "Default: 495.")]
+    {
         let said = said(&explain(&home, term));
         assert!(said.contains(says), "{term}: {said}");
     }
