@@ -20,7 +20,8 @@ function question(epoch, best) {
 }
 
 const NO_STORY = [['miners', 'No two miners to compare',
-  ['This walkthrough needs an epoch in which Yuma consensus pays two miners different amounts.']]];
+  ['This walkthrough needs an epoch in which Yuma consensus pays two miners different amounts.',
+    'If nobody earns yet, commit-reveal may still hide the weights. Select a miner to see the reason.']]];
 const NOT_LOADED = [['miners', 'Loading …', ['The epochs are still loading. Try again in a moment.']]];
 
 const storyEpoch = () => [...state.epochs, shownEpoch()].findLast(epoch => epoch?.story);

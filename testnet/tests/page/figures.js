@@ -43,6 +43,12 @@ describe('the figures of the live page', () => {
     for (const validator of ['val-a', 'val-b']) taonet(`weights set -u 1 -k ${validator} --uids m1 --weights 1`);
     taonet('dev warp --epochs 1');
 
+    await page.goto(url);
+    await textOf('#headline', 'No miner earned');
+    while (await page.evaluate(() => state.isLoading)) await page.waitForTimeout(50);
+    await page.click('#start-story');
+    assert.match(await page.textContent('#story'), /commit-reveal may still hide the weights/);
+
     await open('neuron/1/3');
     await page.getByRole('button', { name: 'Why m1 earns this' }).click();
     const answer = await textOf('#answer', 'mined nothing');
