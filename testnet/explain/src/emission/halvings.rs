@@ -10,7 +10,7 @@ use taonet_chain::{
         subnets::{self, ROOT},
     },
     state::{Overlay, StateRead},
-    step::step_observed,
+    step::{Payment, StepEvent, step_observed},
 };
 use taonet_subnets::{
     amount::MAX_SUPPLY,
@@ -32,9 +32,9 @@ pub struct AlphaHalving {
     pub emission: u64,
     /// The issuance at which the next halving happens.
     pub threshold: u64,
-    /// The number of blocks until then, if all blocks issue as much as the next one; `None` if it issues nothing.
+    /// The number of blocks until then, at the present growth; `None` if there is none.
     pub blocks: Option<u64>,
-    /// How much the next block adds to `issuance`.
+    /// How much the next block adds to `issuance`, apart from what an epoch in it recycles.
     #[serde(skip)]
     pub(crate) growth: u64,
 }
@@ -49,17 +49,34 @@ pub(crate) fn alpha_per_block(state: &dyn StateRead, netuid: u16) -> u64 {
     alpha_emission(alpha_issuance(state, netuid)).units()
 }
 
+/// The alpha that a subnet's epoch has recycled. It was set aside over many blocks, so it says nothing about one.
+fn recycled_by_epoch(events: &[StepEvent], subnet: u16) -> u64 {
+    let recycled = |event: &StepEvent| match event {
+        StepEvent::Recycled { netuid, amount }
+        | StepEvent::Paid {
+            netuid,
+            amount,
+            payment: Payment::RootRecycled | Payment::Withheld { recycled: true },
+            ..
+        } if *netuid == subnet => amount.units(),
+        _ => 0,
+    };
+    events.iter().map(recycled).fold(0, u64::saturating_add)
+}
+
 /// The next halving of each subnet, after block `height`.
 pub fn alpha_halvings(state: &dyn StateRead, height: u64) -> Vec<AlphaHalving> {
     // Run the next block on a copy of the state, to see how fast each subnet's issuance grows.
     let block = BlockContext { number: height.saturating_add(1), author: None, parent_hash: Hash::ZERO };
     let mut next = Overlay::new(state);
-    step_observed(&mut next, &block, &epochs::run, &mut ());
+    let mut events: Vec<StepEvent> = Vec::new();
+    step_observed(&mut next, &block, &epochs::run, &mut events);
 
     let of_subnet = |netuid| {
         let issuance = alpha_issuance(state, netuid).units();
         let threshold = threshold(halvings(issuance) + 1);
-        let growth = alpha_issuance(&next, netuid).units().saturating_sub(issuance);
+        let grown = alpha_issuance(&next, netuid).units().saturating_add(recycled_by_epoch(&events, netuid));
+        let growth = grown.saturating_sub(issuance);
         let blocks = (growth > 0).then(|| threshold.saturating_sub(issuance).div_ceil(growth));
         let name = identities::subnet_name(state, netuid);
         let emission = alpha_per_block(state, netuid);

@@ -430,7 +430,7 @@ pub fn alpha_halvings(subnets: &[AlphaHalving]) -> String {
     page.legend(
         2,
         "REWARDS and GROWTH are per block. GROWTH also counts the alpha that is added to the pool, less \
-         any that is recycled. At that rate, IN BLOCKS = (HALVES AT − ISSUED) / GROWTH.",
+         any that is recycled between epochs. At that rate, IN BLOCKS = (HALVES AT − ISSUED) / GROWTH.",
     );
     page.finish()
 }
