@@ -26,7 +26,7 @@ use taonet_api::{
     ApiError, Client, ErrorName,
     proto::{Mined, Production, mine_request::Until},
 };
-use taonet_chain::Code;
+use taonet_chain::{Code, ConsensusMode};
 use taonet_support::files;
 
 /// How the nodes make blocks after a pause.
@@ -246,20 +246,47 @@ impl Paused<'_> {
         self.control.prepare_mining().await?;
 
         // A node that has lost its database may not sign yet, but another one may.
-        let mut started = self.client().mine(until, validators).await;
+        let mut miner = self.client();
+        let mut started = miner.mine(until, validators).await;
         for node in &self.control.nodes[1..] {
             if started.as_ref().is_err_and(|error| error.is(ErrorName::Observing)) {
-                started = node.client.mine(until, validators).await;
+                miner = &node.client;
+                started = miner.mine(until, validators).await;
             }
         }
 
-        let mut stream = started?;
+        let mut stream = match started {
+            Ok(stream) => stream,
+            Err(refusal) => return Err(with_advice_on_elections(miner, refusal).await),
+        };
         while let Some(mined) = stream.message().await? {
             if mined.done {
                 return Ok(mined);
             }
             progress(&mined);
         }
-        Err(ApiError::stopping())
+
+        // The reports also end if a block cannot be mined, as after an election. The node says why when asked again.
+        match miner.mine(Until::Blocks(1), validators).await.map(drop) {
+            Err(refusal) if refusal.is(ErrorName::CannotMine) => {
+                let refusal = with_advice_on_elections(miner, refusal).await;
+                Err(ApiError { sentence: format!("mining stopped early: {}", refusal.sentence), ..refusal })
+            }
+            _ => Err(ApiError::stopping()),
+        }
     }
+}
+
+/// Corrects the hint for a lack of voting power, if that power comes from stake and cannot be appointed.
+async fn with_advice_on_elections(client: &Client, refusal: ApiError) -> ApiError {
+    if refusal.sentence != taonet_consensus::Error::NoQuorum.to_string() {
+        return refusal;
+    }
+    if !client.authorities().await.is_ok_and(|now| now.next_mode == ConsensusMode::Stake.name()) {
+        return refusal;
+    }
+
+    let remedy = "They need more than two thirds of it. Stake more with them on root, or ask a guest to run \
+                  `taonet authorities leave` with its key. Either counts from the next election.";
+    ApiError { remedy: remedy.into(), ..refusal }
 }
