@@ -17,7 +17,7 @@ use taonet_chain::{
     fees,
     ledger::{
         accounts::balance,
-        added_params,
+        added_params, authorities,
         governance::{HOLDERS, governance},
         neurons, null, params, stakes,
         subnets::{self, ROOT},
@@ -195,6 +195,11 @@ impl FailedCall<'_> {
                 Some(netuid) => threshold::for_permit(state, netuid, origin),
                 None => error.remedy().to_owned(),
             },
+            (AlreadyCandidate, Call::JoinAuthorities { hotkey })
+                if authorities::jail_term(state, hotkey).is_some() =>
+            {
+                format!("It is jailed, so no election counts it. {}", AuthorityIsJailed.remedy())
+            }
             (NotEnoughStakeToSetChildkeys, _) => threshold::for_children(state),
             (IncorrectWeightVersionKey, _) => {
                 "Use a --version-key of at least weights_version_key.".into()

@@ -16,6 +16,7 @@ mod plain;
 mod quiet;
 mod remarks;
 mod shortfalls;
+mod staking_lesson;
 mod true_figures;
 
 use crate::support::home::{Home, TAONET, number};

@@ -1,9 +1,12 @@
 //! Fixes that make the call with another key, or for another hotkey.
 
-use crate::error::{
-    failed_call::FailedCall,
-    fix::{Change, Fix, hotkey_of},
-    trials::error_of,
+use crate::{
+    error::{
+        failed_call::FailedCall,
+        fix::{Change, Fix, hotkey_of},
+        trials::error_of,
+    },
+    roles::facts_in_state,
 };
 use std::cmp::Reverse;
 use taonet_chain::{
@@ -12,6 +15,7 @@ use taonet_chain::{
         authorities,
         governance::{HOLDERS, governance},
         locks, neurons, stakes,
+        subnets::ROOT,
     },
 };
 
@@ -118,8 +122,12 @@ impl FailedCall<'_> {
             return Some(Fix::any_of(&reason, [Change::Key(owner)]));
         }
 
+        let can_win_seat =
+            self.attempt.nodes.contains(origin) && authorities::era(state).next_mode == ConsensusMode::Stake;
         let hotkeys = match call.stake_flow().map(|flow| (flow.from, flow.to)) {
-            Some((None, Some((_, netuid)))) => self.neurons_by_stake(netuid),
+            // Root stake with any other hotkey would not count for the node's own seat.
+            Some((None, Some((_, ROOT)))) if can_win_seat => return self.node_as_candidate(),
+            Some((None, Some((_, netuid)))) => self.validators_by_stake(netuid),
             _ => [stakes::owned_hotkeys(state, origin), stakes::staking_hotkeys(state, origin)].concat(),
         };
         self.each_hotkey(&format!("Choose a hotkey with {flag}"), hotkeys, Change::Hotkey)
@@ -205,6 +213,14 @@ impl FailedCall<'_> {
         let state = self.state;
         let mut hotkeys = Vec::from_iter(neurons::neurons(state, netuid).iter().map(|neuron| neuron.hotkey));
         hotkeys.sort_by_cached_key(|hotkey| Reverse(stakes::hotkey_total(state, netuid, hotkey)));
+        hotkeys
+    }
+
+    /// Stake with a miner would earn nothing.
+    fn validators_by_stake(&self, netuid: u16) -> Vec<AccountId> {
+        let roles = facts_in_state(self.state, netuid);
+        let mut hotkeys = self.neurons_by_stake(netuid);
+        hotkeys.retain(|hotkey| roles.iter().any(|(other, facts)| other == hotkey && facts.is_validator()));
         hotkeys
     }
 

@@ -64,6 +64,8 @@ fn a_guest_follows_the_manual_to_a_seat_into_jail_and_back() {
     net.run("dev blocks instant");
     assert_eq!(number(&net.standing(&guest.account), "power"), 0);
     assert!(net.ask_from(&guest.home, &list, true).contains(&unjail));
+    let hint = net.ask_from(&guest.home, "authorities join -k guest -y", false);
+    assert!(hint.contains("It is jailed") && !hint.contains("Nothing to do"), "{hint}");
 
     let node = Background::start(&guest.home, &["start", "--join", &net.address]);
     net.run("dev mine 40");
@@ -113,4 +115,22 @@ fn the_hints_for_a_seat_lead_to_the_guests_own_node() {
     until("the guest is jailed", || net.standing(&guest.account)["jail"].is_object());
     let list = net.ask_from(&net.home, "authorities list", true);
     assert!(list.contains(&format!("authorities unjail -H {} -k //Alice", guest.account)), "{list}");
+}
+
+#[test]
+fn a_guest_that_takes_the_quorum_ends_the_mining() {
+    let net = Shared::with_elections(163);
+    let guest = net.join();
+    net.ask_from(&guest.home, "dev fund guest 500001", true);
+
+    // The guest has left out a step of the manual.
+    let stake = "stake add -k guest -u 0 --amount 500000 -y";
+    let hint = net.ask_from(&guest.home, stake, false);
+    assert!(hint.contains("associate-hotkey") && !hint.contains("val-"), "{hint}");
+
+    for line in ["wallet associate-hotkey -k guest -H guest", stake, "authorities join -k guest -y"] {
+        net.ask_from(&guest.home, line, true);
+    }
+    refused(&net.home, "dev mine 200", "mining stopped early: the authorities with development keys lack");
+    refused(&net.home, "dev mine 1", "authorities leave");
 }
