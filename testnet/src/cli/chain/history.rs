@@ -88,6 +88,9 @@ REGISTER  the cost of registering a neuron";
 /// Prints the history as a table, as CSV or as JSON.
 pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiError> {
     let client = &session.client;
+    if wanted.csv && session.output.json {
+        session.output.warn("--csv has no effect with --json");
+    }
 
     let (netuid, hotkey) = match &wanted.neuron {
         Some(text) => {
@@ -115,9 +118,16 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     let hotkey = hotkey.map(|hotkey| hotkey.to_string());
 
     if rows.is_empty() {
-        let with =
-            hotkey.map(|hotkey| format!(" that includes {}", session.names.of(&hotkey))).unwrap_or_default();
-        return Err(no_epoch_yet(client, &now, &with).await);
+        let Some(hotkey) = hotkey else { return Err(no_epoch_yet(client, &now, "").await) };
+        let name = session.names.of(&hotkey);
+        if client.metagraph(netuid).await?.neurons.iter().any(|neuron| neuron.hotkey == hotkey) {
+            return Err(no_epoch_yet(client, &now, &format!(" that includes {name}")).await);
+        }
+
+        let remedy = format!(
+            "Choose another subnet with -u, or a neuron from `taonet subnets metagraph -u {netuid}`."
+        );
+        return Err(ApiError::not_found(format!("{name} has no UID on subnet {netuid}"), &remedy));
     }
 
     let of = hotkey.as_ref().map(|hotkey| format!("{} on ", session.names.of(hotkey))).unwrap_or_default();

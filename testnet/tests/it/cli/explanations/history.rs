@@ -1,4 +1,4 @@
-//! `taonet history --all` shows all subnets side by side.
+//! `taonet history --all` shows all subnets side by side, and a history without rows says why.
 
 use super::Net;
 use crate::support::home::number;
@@ -33,4 +33,21 @@ fn the_history_of_all_subnets_has_the_prices_and_the_tao_of_each_block() {
     let csv = net.says("history --all --csv", &[titles, ",, 40,"]);
     let last = Vec::from_iter(csv.rsplit(',').take(4).filter_map(|cell| cell.parse::<f64>().ok()));
     assert_eq!((last[3] * 1e9).round() as u64, number(&epochs[1]["subnets"][1], "price"));
+}
+
+#[test]
+fn only_a_registered_neuron_is_told_to_wait_for_its_history() {
+    let net = Net::new();
+    net.refuses("history m1", &["has not run an epoch that includes m1 yet"]);
+    net.epoch();
+    net.refuses("history //Zed -u 1", &["has no UID on subnet 1", "subnets metagraph -u 1"]);
+}
+
+#[test]
+fn csv_is_said_to_give_way_to_json() {
+    let net = Net::new();
+    net.epoch();
+    for line in ["history --csv --json", "history --all --csv --json"] {
+        net.says(line, &["--csv has no effect with --json"]);
+    }
 }
