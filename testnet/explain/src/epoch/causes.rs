@@ -272,6 +272,8 @@ impl<'e> Causes<'e> {
                 None if causes.is_empty() => self.why_root_only_validator_is_unpaid(who.hotkey),
                 cause => cause,
             },
+            // A hotkey that is neither on root nor here has nothing to do with this subnet.
+            (Role::RootStaker, None) if self.off_root(who.hotkey).is_some() => None,
             (_, neuron) => self.why_stakers_are_unpaid(who.hotkey, neuron),
         };
         causes.extend(own_cause);
@@ -316,7 +318,7 @@ impl<'e> Causes<'e> {
         }
 
         let cause = self.why_no_dividends(hotkey)?;
-        Some(format!("{name} earned no dividends, because {cause}"))
+        Some(format!("{name} earns no dividends, because {cause}"))
     }
 
     /// Why the epoch had no alpha for a role. It is empty if there was some.

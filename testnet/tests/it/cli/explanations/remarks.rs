@@ -147,4 +147,8 @@ fn root_stake_without_a_basket_is_said_to_earn_nothing() {
     let net = Net::with(&["--runtime", "495"]);
     net.has_no_note("stake add -u 0 -k //Bob -H val-b --amount 1");
     net.says("stake add -u 0 -k //Bob -H m1 --amount 1", &["m1 has no UID on root"]);
+
+    net.run("wallet associate-hotkey -k //Bob -H //idle");
+    let note = net.says("stake add -u 0 -k //Bob -H //idle --amount 1", &["has no UID on root"]);
+    assert!(!note.contains("no UID on this subnet"), "{note}");
 }
