@@ -72,6 +72,9 @@ pub(crate) fn stuck(name: &str, log: &Path) -> ApiError {
     ApiError { remedy: remedy.into(), ..failure_with_log(name, "its process did not exit", log) }
 }
 
+/// The line that `taonet kill` adds to the log of a node.
+pub(crate) const KILLED: &str = "killed by `taonet kill` (SIGKILL)";
+
 /// The last lines of a log; none if it cannot be read.
 pub(crate) fn tail(log: &Path, lines: usize) -> Vec<String> {
     File::open(log).and_then(|mut log| last_lines(&mut log, lines)).unwrap_or_default()

@@ -306,7 +306,7 @@ impl NetworkDir {
     }
 
     /// What the network file gives its programs, besides their commands.
-    pub(crate) fn program_settings(&self) -> PathBuf {
+    pub fn program_settings(&self) -> PathBuf {
         self.0.join("programs.json")
     }
 

@@ -18,7 +18,7 @@ pub use process::{NodeState, Process};
 pub use screen::Screen;
 
 pub(crate) use errors::{
-    failure, failure_with_log, request_failure, stuck, system_failure, tail, unwritable,
+    KILLED, failure, failure_with_log, request_failure, stuck, system_failure, tail, unwritable,
 };
 pub(crate) use layout::{
     HomeDir, IsolationDir, Marker, MarketDir, NetworkDir, NeuronDir, NodeDir, ProcessDir, SHIM, fingerprint,

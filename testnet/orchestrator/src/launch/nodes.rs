@@ -11,9 +11,9 @@
 
 use super::{plan::nodes::rebuild_deleted_nodes, processes::taonet};
 use crate::{
-    base::{Process, not_running, process::stop_all, stuck, system_failure},
+    base::{KILLED, Process, not_running, process::stop_all, stuck, system_failure},
     disk::{NetworkRecord, NodeRecord, syncs},
-    observe::{Node, exit_reason::KILLED, node::connect},
+    observe::{Node, node::connect},
 };
 use std::{
     fs,

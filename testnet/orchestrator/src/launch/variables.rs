@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. The file's values replace those that the program inherits or gets from taonet. The `env=` of a test replaces
 //!    the file's. The shim stays in front of `PYTHONPATH`.
-//! 2. A shared value may name a variable that taonet gives only to some programs. The others do not get that value.
+//! 2. A shared value may name a variable that taonet gives only to some programs. For the others, it does not exist.
 //! 3. Any other name that has no value is an error. [`check_file`] finds it before anything starts.
 //! 4. The values reach the program, but not its wrapper, which is taonet itself.
 
@@ -104,38 +104,58 @@ impl<'e> Tables<'e> {
         inherited: &Inherited,
         fill: impl Fn(&Part) -> Result<Option<OsString>, String>,
     ) -> Result<Vec<(String, OsString)>, Fault> {
-        let mut tables = Vec::from_iter(self.shared.iter().copied().chain(self.own));
+        let mut tables = Vec::from_iter(self.shared.iter().copied().chain(self.own).cloned());
         let mut of_test = Env::default();
         for name in inherited.text(OF_TEST).unwrap_or_default().split(',') {
             if let Some(value) = inherited.get(name).filter(|_| tables.iter().any(|table| table.sets(name))) {
                 of_test.set_text(name, &value.to_string_lossy());
             }
         }
-        tables.push(&of_test);
+        tables.push(of_test);
 
-        let settings = env::settings(&tables).map_err(|fault| Fault {
-            name: fault.name.into(),
-            table: fault.table,
-            sentence: fault.sentence,
-        })?;
+        let is_lacking = |part: &Part| {
+            matches!(part, Part::Variable(name) if is_of_some(name)) && matches!(fill(part), Ok(None))
+        };
+        loop {
+            let settings = env::settings(&Vec::from_iter(&tables)).map_err(|fault| Fault {
+                name: fault.name.into(),
+                table: fault.table,
+                sentence: fault.sentence,
+            })?;
 
-        let mut all = Vec::new();
-        'settings: for env::Setting { name, table, parts } in settings {
-            let fault = |sentence| Fault { name: name.to_owned(), table, sentence };
-            let mut value = OsString::new();
-            for part in parts {
-                match (fill(part).map_err(fault)?, part) {
-                    (Some(piece), _) => value.push(piece),
-                    (None, Part::Variable(unknown)) if table >= self.shared.len() || !is_of_some(unknown) => {
-                        return Err(fault(why_unknown(unknown)));
-                    }
-                    (None, _) => continue 'settings,
+            let mut for_others = Vec::new();
+            for setting in settings.iter().filter(|setting| setting.table < self.shared.len()) {
+                if setting.parts.iter().copied().any(is_lacking) {
+                    for_others.push((setting.table, setting.name.to_owned()));
                 }
             }
-            all.push((name.to_owned(), value));
+            if for_others.is_empty() {
+                return settings.iter().map(|setting| filled(setting, &fill)).collect();
+            }
+
+            // Without these values, a name may mean something else, such as the `PORT` that a service gets anyway.
+            for (table, name) in for_others {
+                tables[table].unset(&name);
+            }
         }
-        Ok(all)
     }
+}
+
+/// The name and the value of a variable. `fill` is that of [`Tables::resolve`].
+fn filled(
+    setting: &env::Setting<'_>,
+    fill: &impl Fn(&Part) -> Result<Option<OsString>, String>,
+) -> Result<(String, OsString), Fault> {
+    let fault = |sentence: String| Fault { name: setting.name.to_owned(), table: setting.table, sentence };
+
+    let mut value = OsString::new();
+    for &part in &setting.parts {
+        match (fill(part).map_err(fault)?, part) {
+            (None, Part::Variable(unknown)) => return Err(fault(why_unknown(unknown))),
+            (piece, _) => value.push(piece.unwrap_or_default()),
+        }
+    }
+    Ok((setting.name.to_owned(), value))
 }
 
 /// Whether taonet gives this variable to some programs.
@@ -188,6 +208,18 @@ pub(crate) fn named_neuron<'r>(neurons: &'r [NeuronRecord], name: &str) -> Resul
     by_name
         .or_else(|| neurons.iter().find(|neuron| Some(&neuron.uri) == uri.as_ref()))
         .ok_or_else(|| format!("the network has no service or neuron {name}"))
+}
+
+/// Checks that a network has all the services and neurons that these settings name.
+pub(crate) fn check_members(network: &NetworkRecord, settings: &ProgramSettings) -> Result<(), String> {
+    for (variable, part) in settings.tables().flat_map(Env::parts) {
+        if let Part::Member(Reference { name, .. }) = part
+            && !network.services.iter().any(|service| service.name == *name)
+        {
+            named_neuron(&network.neurons, name).map_err(|why| format!("cannot set {variable}: {why}"))?;
+        }
+    }
+    Ok(())
 }
 
 fn fact(network: &NetworkRecord, Reference { name, field }: &Reference) -> Result<String, String> {

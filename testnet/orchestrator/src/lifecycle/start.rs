@@ -182,7 +182,8 @@ pub(crate) async fn start_with(
 /// Stores what the file gives its programs, and starts the market's sales. A scenario sends those itself.
 pub(super) fn apply_setup(record: &NetworkRecord, options: &Options) -> Result<(), ApiError> {
     sleeps::store(record, options.setup.as_ref())?;
-    if let Some(setup) = &options.setup {
+    // A bare network has none of the services and neurons that the values may name.
+    if let Some(setup) = options.setup.as_ref().filter(|_| !options.bare) {
         ProgramSettings::store(record, setup).map_err(unwritable)?;
     }
     if options.held { Ok(()) } else { sales::start(record, options.setup.as_ref()) }

@@ -103,6 +103,11 @@ impl Env {
         self.0.insert(name.to_owned(), template);
     }
 
+    /// Leaves a variable to the other tables.
+    pub fn unset(&mut self, name: &str) {
+        self.0.remove(name);
+    }
+
     /// The pieces of all values, each with the name of its variable.
     pub fn parts(&self) -> impl Iterator<Item = (&str, &Part)> {
         self.0.iter().flat_map(|(name, value)| value.parts.iter().map(move |part| (name.as_str(), part)))

@@ -40,7 +40,7 @@ struct ForRestart {
     inode: u64,
     /// The fingerprint of what a restart cannot apply.
     fixed_part: String,
-    /// Whether a restart has applied an edit, so that even the original file is a change.
+    /// Whether a command has applied an edit, so that even the original file is a change.
     has_applied_edit: bool,
 }
 
@@ -75,6 +75,15 @@ pub(super) fn store(
             has_applied_edit: false,
         }),
     };
+    applied.write(record)
+}
+
+/// Notes that the network has taken a part of an edited file, so that a restart also follows the undoing of that edit.
+pub(super) fn note_applied_edit(record: &NetworkRecord) -> io::Result<()> {
+    let Some(mut applied) = AppliedSetup::read(record) else { return Ok(()) };
+    if let Some(stored) = &mut applied.for_restart {
+        stored.has_applied_edit = true;
+    }
     applied.write(record)
 }
 

@@ -50,11 +50,29 @@ impl ProgramSettings {
         settings
     }
 
+    /// What these settings of a running network become after an edit of its file, which has the `described` programs.
+    ///
+    /// A program that was renamed or removed there still runs, and so keeps its own table.
+    pub(crate) fn edited(self, record: &NetworkRecord, setup: &NetworkSpec, described: &[&str]) -> Self {
+        let mut settings = ProgramSettings::of(setup, &record.neurons, record.forked_netuid());
+        for (name, env) in self.of_programs {
+            if !described.contains(&name.as_str()) {
+                settings.of_programs.entry(name).or_insert(env);
+            }
+        }
+
+        settings.of_programs.retain(|name, _| record.member_names().any(|member| member == name.as_str()));
+        settings
+    }
+
     /// Replaces the settings of a network by those of a file.
     pub(crate) fn store(record: &NetworkRecord, setup: &NetworkSpec) -> io::Result<()> {
-        let settings = ProgramSettings::of(setup, &record.neurons, record.forked_netuid());
-        let settings = ProgramSettings { inode: record.dir.metadata()?.ino(), ..settings };
-        files::replace(&record.folder().program_settings(), &serde_json::to_vec(&settings)?)
+        ProgramSettings::of(setup, &record.neurons, record.forked_netuid()).write(record)
+    }
+
+    pub(crate) fn write(mut self, record: &NetworkRecord) -> io::Result<()> {
+        self.inode = record.dir.metadata()?.ino();
+        files::replace(&record.folder().program_settings(), &serde_json::to_vec(&self)?)
     }
 
     pub(crate) fn read(record: &NetworkRecord) -> io::Result<ProgramSettings> {

@@ -10,9 +10,9 @@ use super::{
 };
 use crate::{
     base::{
-        NeuronDir, Process,
+        KILLED, NeuronDir, Process,
         process::{OwnerLock, Writers},
-        system_failure,
+        system_failure, tail,
     },
     disk::programs::{inherited::Inherited, user_home},
 };
@@ -71,6 +71,12 @@ impl NetworkRecord {
         let neurons_run = self.neurons.iter().all(|member| member.is_running() || member.is_finished());
         let services_run = self.services.iter().all(ServiceRecord::is_running_or_finished);
         !neurons_run || !services_run || !self.nodes.iter().all(NodeRecord::is_running)
+    }
+
+    /// Whether a command has killed one of its processes, which has not started since.
+    fn has_killed_member(&self) -> bool {
+        let is_noted = |log: &Path| tail(log, 1).iter().any(|line| line.ends_with(KILLED));
+        self.members().any(|(.., log)| NeuronDir::of_log(log).killed().is_set() || is_noted(log))
     }
 
     /// Finds nodes and neurons that were restarted since the last call.
@@ -170,8 +176,8 @@ impl Home {
                     user_home::unlink(&home);
                 }
 
-                // After `taonet kill all`, a restart still needs the environment.
-                if !record.members().any(|(.., log)| NeuronDir::of_log(log).killed().is_set()) {
+                // After `taonet kill`, a restart still needs the environment.
+                if !record.has_killed_member() {
                     Inherited::remove_or_warn(&record.folder());
                 }
             }

@@ -4,7 +4,7 @@
 //! logs its errors and its orderly end, and `taonet kill` adds a line. If the log has none of these, it was a signal.
 
 use crate::{
-    base::{Process, process::signal_name, tail},
+    base::{KILLED, Process, process::signal_name, tail},
     disk::{NeuronRecord, NodeRecord, ServiceRecord},
 };
 use taonet_support::log_marks;
@@ -87,8 +87,6 @@ fn of_log(log: &[String]) -> Option<String> {
     }
     None
 }
-
-pub(crate) const KILLED: &str = "killed by `taonet kill` (SIGKILL)";
 
 /// The beginning of the wrapper's last line in the log.
 pub(crate) const ENDED: &str = "the program has ended";

@@ -346,10 +346,18 @@ impl Up {
 
         let sdk_port = self.has("sdk_port").then_some(self.sdk_port);
         let before = record.clone();
+        let variables = || files::read_own(&before.folder().program_settings()).ok();
+        let old_variables = variables();
         let resumed = lifecycle::resume(record, &options, sdk_port, self.syncs(), screen).await;
-        // A start that fails may still have stored the file's commands.
-        if applies_file && (resumed.is_ok() || has_new_commands(&before)) {
+
+        // A start that fails may still have stored the file's commands and variables. A running network takes only
+        // the variables, for the programs that start from now on.
+        let has_new_variables = variables() != old_variables;
+        if applies_file && (resumed.is_ok() || has_new_variables || has_new_commands(&before)) {
             self.remember_setup(&before)?;
+        } else if has_new_variables {
+            applied_setup::note_applied_edit(&before)
+                .map_err(|error| system("failed to write to the network's folder", &error))?;
         }
         let network = resumed?;
         let record = &network.running.record;

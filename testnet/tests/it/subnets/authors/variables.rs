@@ -44,6 +44,7 @@ fn the_nearest_value_wins_and_can_name_members_and_variables() {
         LEVEL = "file"
         LIST = "file:${LIST}"
         AXON = "${BT_AXON_PORT}"
+        PORT = "${BT_AXON_PORT}"
         FACTS = "${api.port} ${mia.port} ${judge.hotkey} ${judge.coldkey} ${mia.uid}"
         PLAIN = "$${HOME} $HOME `id` 'a'"
         PYTHONPATH = "stubs"
@@ -65,7 +66,7 @@ fn the_nearest_value_wins_and_can_name_members_and_variables() {
     assert_eq!(mia["CACHE"], format!("{}/c", mia["HOME"]));
     assert_eq!(mia["PYTHONPATH"], format!("{}:stubs", mia["TAONET_SHIM"]));
     assert_eq!((&max["AXON"], api.get("AXON")), (&max["BT_AXON_PORT"], None));
-    assert_eq!(api["OWN_PORT"], api["PORT"]);
+    assert_eq!((&api["OWN_PORT"], &max["PORT"]), (&api["PORT"], &max["BT_AXON_PORT"]));
 
     let judge = &run(&home, "subnets metagraph 1")["neurons"][0];
     let [hotkey, coldkey] = ["hotkey", "coldkey"].map(|key| text(judge, key));
@@ -168,6 +169,60 @@ fn a_restarted_program_gets_the_environment_of_up_which_ends_with_the_network() 
 
     run(&home, "down lab");
     assert!(home.0.path().join("networks.trash").exists() && !is_stored(home.0.path(), "secret-2"));
+}
+
+/// Writes a network file with these variables, and one service that shows its own and ends.
+fn with_job(home: &Home, name: &str, env: &str) -> String {
+    let service = format!("{{ name = '{name}', command = 'SHOW', env.OWN = 'mock' }}");
+    project(home, &format!("network.authorities = 1\nenv = {{ {env} }}\nservice = [{service}]"))
+}
+
+#[test]
+fn the_environment_of_up_outlasts_a_kill_of_the_last_node() {
+    let home = Home::new();
+    let file = with_job(&home, "job", "");
+    run_with(&home, &[("API_URL", "mock")], &format!("up -d --no-sync --setup {file}"));
+    seen(&home, "service");
+
+    run(&home, "kill n0");
+    run_with(&home, &[("API_URL", "production")], "restart all");
+    assert_eq!(seen(&home, "service")["API_URL"], "mock");
+}
+
+#[test]
+fn an_edit_that_a_restart_cannot_apply_takes_no_variable_away() {
+    let home = Home::new();
+    home.up(&["--setup", &with_job(&home, "job", "A = 'old'")]);
+    seen(&home, "service");
+
+    with_job(&home, "renamed", "A = '${renamed.port}'");
+    refused(&home, "restart job", "cannot set A: the network has no service or neuron renamed");
+    assert_eq!(run(&home, "run")["environment"]["A"], "old");
+
+    with_job(&home, "renamed", "A = 'new'");
+    run(&home, "restart job");
+    let now = seen(&home, "service");
+    assert_eq!([&now["A"], &now["OWN"]], ["new", "mock"]);
+}
+
+#[test]
+fn a_restart_follows_the_undoing_of_an_edit_that_up_has_stored() {
+    let home = Home::new();
+    for env in ["A = 'original'", "A = 'edited'"] {
+        run(&home, &format!("up -d --no-sync --name lab --setup {}", with_job(&home, "job", env)));
+    }
+    seen(&home, "service");
+
+    with_job(&home, "job", "A = 'original'");
+    run(&home, "restart job");
+    assert_eq!(seen(&home, "service")["A"], "original");
+}
+
+#[test]
+fn a_command_runs_on_a_bare_network_whose_file_names_a_service() {
+    let home = Home::new();
+    home.up(&["--bare", "--setup", &with_job(&home, "job", "A = '${job.port}'")]);
+    assert!(run(&home, "run")["environment"]["A"].is_null());
 }
 
 #[test]
