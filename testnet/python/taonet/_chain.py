@@ -33,8 +33,9 @@ TOO_EARLY = {
     ErrorName.COMMITTING_WEIGHTS_TOO_FAST,
     ErrorName.TOO_MANY_UNREVEALED_COMMITS,
 }
-# The errors of weights that a warp has overtaken on their way into a block.
+# The errors of weights that a warp, or a switch of commit-reveal, has overtaken on their way into a block.
 TOO_LATE = {ErrorName.EXPIRED, ErrorName.INVALID_REVEAL_ROUND, ErrorName.NOT_EXECUTED}
+TOO_LATE |= {ErrorName.COMMIT_REVEAL_DISABLED, ErrorName.COMMIT_REVEAL_ENABLED}
 # The errors of weights for a UID that does not exist.
 NO_SUCH_UID = {ErrorName.UID_VEC_CONTAIN_INVALID_ONE, ErrorName.UIDS_LENGTH_EXCEED_UIDS_IN_SUB_NET}
 
@@ -194,8 +195,8 @@ class Chain(GovernanceQueries):
         """Sets this validator's weights from scores by UID, with the subnet's version key, and waits for the block.
 
         Returns `False` if the subnet's rate limit applies, or if a new validator must wait an epoch for its permit.
-        Also returns `False` if there are no scores, if a warp overtook the transaction, or if a revert has removed a
-        UID since the last metagraph. A test fails if the last scores are empty.
+        Also returns `False` if there are no scores, if a warp or a switch of commit-reveal overtook the transaction, or
+        if a revert has removed a UID since the last metagraph. A test fails if the last scores are empty.
         """
         scores = {uid: checked_score(uid, score) for uid, score in scores.items()}
         note_empty_scores(is_empty=not scores)

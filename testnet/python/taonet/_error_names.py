@@ -24,6 +24,8 @@ class ErrorName:
     # Errors of calls.
     CANNOT_AFFORD_LOCK_COST = "CannotAffordLockCost"
     CANNOT_PAY_FEE = "CannotPayFee"
+    COMMIT_REVEAL_DISABLED = "CommitRevealDisabled"
+    COMMIT_REVEAL_ENABLED = "CommitRevealEnabled"
     COMMITTING_WEIGHTS_TOO_FAST = "CommittingWeightsTooFast"
     INSUFFICIENT_BALANCE = "InsufficientBalance"
     INSUFFICIENT_TAO_BALANCE = "InsufficientTaoBalance"

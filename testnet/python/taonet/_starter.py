@@ -148,7 +148,8 @@ class Taonet(Auditor, Driller):
         commands.prepare(for_waiting(own, None, []))
 
         # Port 0 picks a free port, so that tests can run in parallel.
-        words: list[object] = ["--json", "up", "--detach", "--sdk-port", 0, "--blocks", blocks, *options]
+        words: list[object] = ["--json", "up", "--detach", "--blocks", blocks, *options]
+        words += [] if any(str(option).startswith("--sdk-port") for option in options) else ["--sdk-port", 0]
         words += [] if sync or "--no-sync" in options else ["--no-sync"]
         words += [] if state is None else ["--state", locate(self.folder, state)]
         folder = self.folder

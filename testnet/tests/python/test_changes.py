@@ -168,3 +168,12 @@ def test_a_shared_network_has_its_first_neurons_again(net):
     }
     if isinstance(net, Network):
         assert [one["name"] for one in net.run("status")["neurons"]] == ["judge", "smart", "lazy"]
+
+
+def test_a_switch_of_commit_reveal_does_not_crash_a_validator_whose_weights_are_on_their_way(taonet, folder):
+    net = taonet.up(folder / "subnet.toml", overrides={"subnet.0.validators.judge.command": "python3 fragile.py"})
+    for is_on in [not net.params()["commit_reveal_enabled"], net.params()["commit_reveal_enabled"]]:
+        net.epochs(1)
+        net.set_param("commit_reveal_enabled", is_on)
+        net.epochs(2)
+    assert net.crashed() == []

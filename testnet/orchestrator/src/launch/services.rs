@@ -144,7 +144,7 @@ pub(crate) fn start(network: &mut NetworkRecord, index: usize) -> io::Result<()>
 
     command.envs(sdk::common_environment(network, &service.name, None, &inherited));
     command.envs(sleeps::of_service(service, &inherited)?);
-    command.env("PORT", service.port.to_string());
+    command.env(ServiceSpec::PORT, service.port.to_string());
     command.envs(programs::api_variables(network.nodes.iter().map(NodeRecord::api_access)));
     for name in sdk::WALLET.into_iter().chain(["TAONET_KEY_FILE"]) {
         command.env_remove(name);

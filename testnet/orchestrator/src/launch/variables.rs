@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. The file's values replace those that the program inherits or gets from taonet. The `env=` of a test replaces
 //!    the file's. The shim stays in front of `PYTHONPATH`.
-//! 2. A shared value may name a variable that taonet gives only to some programs. For the others, it does not exist.
+//! 2. A shared value may name a variable that taonet gives only to some neurons. For the other programs, that value
+//!    does not exist. Nor does a shared `PORT` for a service.
 //! 3. Any other name that has no value is an error. [`check_file`] finds it before anything starts.
 //! 4. The values reach the program, but not its wrapper, which is taonet itself.
 
@@ -18,7 +19,7 @@ use taonet_api::ApiError;
 use taonet_simulator::{
     HarnessError,
     network_file::{
-        NetworkSpec, Role,
+        NetworkSpec, Role, ServiceSpec,
         env::{self, Env, Field, Part, Reference},
         keys::{self, KeyName},
     },
@@ -32,7 +33,7 @@ const OF_ALL: &str = "HOME PATH PYTHONPATH PYTHONUNBUFFERED BT_NETWORK BT_SUBTEN
 const OF_NEURONS: &str = "NETUID BT_NETUID TAONET_NETUID TAONET_KEY_FILE TAONET_SCORES_FILE BT_WALLET BT_WALLET_NAME \
     BT_WALLET_PATH BT_WALLET_HOTKEY BT_AXON_IP BT_AXON_EXTERNAL_IP BT_AXON_PORT";
 const OF_MINERS: &str = "TAONET_LISTEN";
-const OF_SERVICES: &str = "PORT";
+const OF_SERVICES: &str = ServiceSpec::PORT;
 
 /// The variables that it gives only if the network has what they stand for.
 const OPTIONAL: &str = "TAONET_QUESTIONS TAONET_MAX_SLEEP_MS";
@@ -63,11 +64,23 @@ pub enum Owner<'r> {
     Neuron(&'r NeuronRecord),
 }
 
+impl Owner<'_> {
+    fn role(self) -> Option<Role> {
+        match self {
+            Owner::Network => None,
+            Owner::Service(_) => Some(Role::Service),
+            Owner::Neuron(neuron) => Some(if neuron.is_validator() { Role::Validator } else { Role::Miner }),
+        }
+    }
+}
+
 /// The tables that apply to one program.
 pub(crate) struct Tables<'e> {
     /// The nearest comes last.
     shared: Vec<&'e Env>,
     own: Option<&'e Env>,
+    /// `None` for a command of `taonet run`.
+    role: Option<Role>,
 }
 
 /// Why a variable cannot be set.
@@ -95,7 +108,7 @@ impl<'e> Tables<'e> {
             Owner::Service(service) => (None, settings.of_program(&service.name)),
             Owner::Neuron(neuron) => (settings.of_subnet(neuron.netuid), settings.of_neuron(neuron, neurons)),
         };
-        Tables { shared: [&settings.of_file].into_iter().chain(of_subnet).collect(), own }
+        Tables { shared: [&settings.of_file].into_iter().chain(of_subnet).collect(), own, role: owner.role() }
     }
 
     /// The variables that these tables set. `fill` gives the value of each part, or `None` for an unknown variable.
@@ -105,6 +118,12 @@ impl<'e> Tables<'e> {
         fill: impl Fn(&Part) -> Result<Option<OsString>, String>,
     ) -> Result<Vec<(String, OsString)>, Fault> {
         let mut tables = Vec::from_iter(self.shared.iter().copied().chain(self.own).cloned());
+        if self.role == Some(Role::Service) {
+            for table in &mut tables {
+                table.unset(ServiceSpec::PORT);
+            }
+        }
+
         let mut of_test = Env::default();
         for name in inherited.text(OF_TEST).unwrap_or_default().split(',') {
             if let Some(value) = inherited.get(name).filter(|_| tables.iter().any(|table| table.sets(name))) {
@@ -113,8 +132,10 @@ impl<'e> Tables<'e> {
         }
         tables.push(of_test);
 
+        // A neuron without a value for `${PORT}` would miss a service's address, and turn to its default.
+        let may_lack = |name: &str| is_of_some(name) && (name != ServiceSpec::PORT || self.role.is_none());
         let is_lacking = |part: &Part| {
-            matches!(part, Part::Variable(name) if is_of_some(name)) && matches!(fill(part), Ok(None))
+            matches!(part, Part::Variable(name) if may_lack(name)) && matches!(fill(part), Ok(None))
         };
         loop {
             let settings = env::settings(&Vec::from_iter(&tables)).map_err(|fault| Fault {
@@ -164,6 +185,9 @@ fn is_of_some(name: &str) -> bool {
 }
 
 fn why_unknown(name: &str) -> String {
+    if name == ServiceSpec::PORT {
+        return "only a service has a PORT; name that service, as in `${api.port}`".to_owned();
+    }
     if is_of_some(name) {
         return format!(
             "taonet gives {name} to other programs, but not to this one; write its value instead"
@@ -187,7 +211,7 @@ pub fn check_file(file: &Document, setup: &NetworkSpec, inherited: &Inherited) -
         setup.programs().iter().filter(|program| program.command.is_some_and(|text| !text.is_empty()))
     {
         let mut shared = Vec::from_iter(program.tables.iter().map(|(_, table)| *table));
-        let tables = Tables { own: shared.pop(), shared };
+        let tables = Tables { own: shared.pop(), shared, role: Some(program.role) };
         let fill = |part: &Part| match part {
             Part::Variable(name) if !may_get(program.role, name, inherited) => Ok(None),
             _ => Ok(Some(OsString::new())),
@@ -291,12 +315,8 @@ pub fn of(
 
 /// Checks that a program can get its variables, before a restart stops its old process.
 pub(crate) fn check(network: &NetworkRecord, owner: Owner<'_>) -> Result<(), ApiError> {
-    let role = match owner {
-        Owner::Neuron(neuron) if neuron.as_program().is_none() => return Ok(()),
-        Owner::Neuron(neuron) if neuron.is_validator() => Role::Validator,
-        Owner::Neuron(_) => Role::Miner,
-        Owner::Service(_) | Owner::Network => Role::Service,
-    };
+    let runs_nothing = matches!(owner, Owner::Neuron(neuron) if neuron.as_program().is_none());
+    let Some(role) = owner.role().filter(|_| !runs_nothing) else { return Ok(()) };
 
     let inherited = Inherited::of(&network.folder()).map_err(unreadable)?;
     match of(network, owner, &inherited, |name| may_get(role, name, &inherited).then(OsString::new)) {

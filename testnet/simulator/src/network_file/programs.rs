@@ -22,6 +22,11 @@ pub struct ServiceSpec {
     pub max_sleep: Option<Duration>,
 }
 
+impl ServiceSpec {
+    /// The variable with a service's port. No table `env` changes it.
+    pub const PORT: &str = "PORT";
+}
+
 /// What a program is to its network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {

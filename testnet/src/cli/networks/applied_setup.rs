@@ -9,6 +9,7 @@ use crate::cli::{
 };
 use serde::{Deserialize, Serialize};
 use std::{
+    collections::BTreeMap,
     io,
     os::unix::fs::MetadataExt,
     path::{self, Path},
@@ -19,6 +20,7 @@ use taonet_orchestrator::{
     launch::Options,
     lifecycle,
 };
+use taonet_simulator::network_file::NetworkSpec;
 use taonet_support::{files, text::quoted};
 
 /// The options with which `up` last applied a network file.
@@ -76,6 +78,19 @@ pub(super) fn store(
         }),
     };
     applied.write(record)
+}
+
+/// The hash of a description's genesis, if it is valid.
+pub(super) fn hash_of(setup: &NetworkSpec) -> Option<String> {
+    setup.genesis().ok().map(|genesis| genesis.hash().to_string())
+}
+
+/// Whether a named network was created from a file whose genesis differs from this one, under each of its readings.
+pub(super) fn describes_another_chain(setup: &NetworkSpec, record: &NetworkRecord) -> bool {
+    let stored = files::read_own(&record.folder().creation_options()).unwrap_or_default();
+    let stored: BTreeMap<String, String> = serde_json::from_str(&stored).unwrap_or_default();
+    let Some(hash) = stored.get("setup") else { return false };
+    !setup.readings().iter().any(|setup| hash_of(setup).as_ref() == Some(hash))
 }
 
 /// Notes that the network has taken a part of an edited file, so that a restart also follows the undoing of that edit.
@@ -159,10 +174,18 @@ impl AppliedSetup {
     }
 
     fn warn(&self, change: &str, record: &NetworkRecord, output: Output) {
-        let warning = format!("{} {change}. To apply the file, run:", self.file);
+        let setup = self.source().and_then(|source| source.and_then(|source| source.setup_of_any_age()).ok());
+        let is_other_chain = setup.is_some_and(|setup| describes_another_chain(&setup, record));
+        let (goal, stop) = if is_other_chain {
+            ("It describes another chain, so to start over", "down")
+        } else {
+            ("To apply the file", "down --keep")
+        };
+
+        let warning = format!("{} {change}. {goal}, run:", self.file);
         let id = quoted(&record.id);
         output.warn(format!(
-            "{}  taonet down --keep {id}\n  taonet up -d --name {id} {}",
+            "{}  taonet {stop} {id}\n  taonet up -d --name {id} {}",
             wrap("warning: ", 9, &warning),
             self.options()
         ));

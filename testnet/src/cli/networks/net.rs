@@ -98,7 +98,7 @@ pub(crate) enum Processes {
 
 #[derive(Debug, Args)]
 pub(crate) struct Names {
-    /// The names of nodes or neurons (n0 val-a …), or `all`; in `taonet net`, `all` selects only the nodes
+    /// The names of nodes, services or neurons (n0 val-a …), or `all`; in `taonet net`, `all` selects only the nodes
     #[arg(required = true)]
     names: Vec<String>,
 }

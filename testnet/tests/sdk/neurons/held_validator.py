@@ -4,6 +4,7 @@ import os
 import sys
 import time
 from pathlib import Path
+from typing import Any
 
 import bittensor as bt
 
@@ -11,7 +12,7 @@ FOLDER, NETUID = Path(sys.argv[1]), int(os.environ["BT_NETUID"])
 IS_11 = bt.__version__.startswith("11.")
 
 
-def after_hold(nonce):
+def after_hold(nonce: int) -> int:
     while (FOLDER / "hold").exists():
         (FOLDER / "held").touch()
         time.sleep(0.05)
@@ -24,7 +25,7 @@ client = bt.Subtensor(os.environ["BT_CHAIN_ENDPOINT"])
 if IS_11:
     from bittensor._transport.extrinsics import NonceCache
 
-    async def reserve(*values, real=NonceCache.reserve, **named):
+    async def reserve(*values: Any, real: Any = NonceCache.reserve, **named: Any) -> int:
         return after_hold(await real(*values, **named))
 
     NonceCache.reserve = reserve

@@ -139,7 +139,9 @@ pub(crate) fn of_service(service: &ServiceRecord, check: impl fmt::Display) -> A
     let mut error =
         failure(name, workdir::with_original_paths(&service.folder().network().isolation(), &text));
 
-    let fix = || format!("fix the service {name}; {IF_RUNNING}`taonet restart {name}`{STARTS_AGAIN}");
+    let repeated = if run.len() < log.len() { ", whose command must be safe to repeat" } else { "" };
+    let fix =
+        || format!("fix the service {name}{repeated}; {IF_RUNNING}`taonet restart {name}`{STARTS_AGAIN}");
     error.remedy = sdk::remedy(&error.sentence).unwrap_or_else(fix);
     if symptoms::may_concern_a_file(frames) || symptoms::may_concern_a_file(lines) {
         error.sentence.extend(share_note(service.as_program()));

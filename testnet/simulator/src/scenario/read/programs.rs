@@ -5,7 +5,7 @@
 use super::places::{Valid, invalid};
 use crate::{
     network_file::{
-        NetworkSpec, ProgramSpec, Role,
+        NetworkSpec, ProgramSpec, Role, ServiceSpec,
         env::{self, Env, Field, Part, Reference},
         keys::{self, KeyName},
     },
@@ -79,6 +79,11 @@ fn check_services(setup: &NetworkSpec, neurons: &Roles) -> Valid {
         if let Some(fault) = fault {
             let sentence = format!("a service cannot be called `{:.64}`: {fault}", service.name);
             return invalid(format!("service.{index}.name"), sentence);
+        }
+        if service.env.sets(ServiceSpec::PORT) {
+            let sentence =
+                "a service gets a free PORT, so that several networks can run at once; remove this value";
+            return invalid(format!("service.{index}.env.{}", ServiceSpec::PORT), sentence);
         }
         if service.command.trim().is_empty() {
             return invalid(format!("service.{index}.command"), "a service needs a command");

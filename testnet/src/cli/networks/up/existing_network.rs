@@ -15,7 +15,10 @@
 use super::{Pace, Start, Up};
 use crate::cli::{
     input::lookup::Source,
-    networks::{applied_setup, status::substrate},
+    networks::{
+        applied_setup::{self, describes_another_chain, hash_of},
+        status::substrate,
+    },
     output::{CliError, CommandResult, Output, system},
 };
 use clap::{ArgMatches, parser::ValueSource};
@@ -249,9 +252,9 @@ impl Up {
             });
         }
 
-        if let Some(hash) = stored.get("setup")
-            && wanted.contains_key("setup")
-            && !self.describes(hash)?
+        if wanted.contains_key("setup")
+            && let Some(source) = self.source()?
+            && describes_another_chain(&source.setup_of_any_age()?, record)
         {
             return refuse("and the --setup file now describes a different genesis".to_owned());
         }
@@ -273,13 +276,6 @@ impl Up {
         }
 
         Ok(stored.contains_key("setup"))
-    }
-
-    /// Whether the file of `--setup` describes the genesis with this hash, under any of its readings.
-    fn describes(&self, hash: &str) -> Result<bool, CliError> {
-        let setup = self.source()?.as_ref().map(Source::setup_of_any_age).transpose()?;
-        let mut all = setup.iter().flat_map(NetworkSpec::readings);
-        Ok(all.any(|setup| hash_of(&setup).is_some_and(|own| own == hash)))
     }
 
     fn slot_ms(&self) -> Option<u64> {
@@ -446,11 +442,6 @@ impl Up {
         let start = Start { netuid, subnets: &[], ready_s: screen.seconds(), production, resumed };
         self.present(network, &start, screen, output).await
     }
-}
-
-/// The hash of a description's genesis, if it is valid.
-fn hash_of(setup: &NetworkSpec) -> Option<String> {
-    setup.genesis().ok().map(|genesis| genesis.hash().to_string())
 }
 
 /// Whether the stored commands of a network differ from those in this earlier record.

@@ -70,6 +70,10 @@ fn a_restart_and_a_resume_warn_of_the_edits_that_they_do_not_apply() {
     assert!(!warns(&apply));
     logs(&home, "mia", "runs-new-new");
     assert!(!warns("restart mia"));
+
+    network_file(&home, "new", "tempo = 50");
+    let warning = said(&home.taonet(&["restart", "mia"]));
+    assert!(warning.contains(&format!("to start over, run: taonet down lab taonet {apply}")), "{warning}");
 }
 
 #[test]

@@ -109,6 +109,7 @@ fn a_wrong_name_is_refused_with_its_line_before_anything_starts() {
     for (service, miner, says) in [
         ("", "env.A = '${apu.port}'", "line 6, … there is no service or neuron `apu`; did you mean `api`?"),
         ("", "env.A = '${NO_SUCH_VARIABLE}'", "line 6, … the variable NO_SUCH_VARIABLE is not set"),
+        ("env.PORT = 8000", "", "line 2, … a service gets a free PORT"),
         ("", "env.A = '${api.hotkey}'", "api is a service, so it has only a port"),
         ("", "env = { A = '${B}', B = '${A}' }", "A is defined through itself"),
         ("env.A = '${BT_AXON_PORT}'", "", "line 2, … taonet gives BT_AXON_PORT to other programs"),
@@ -283,4 +284,27 @@ fn only_a_miner_with_earns_false_may_earn_nothing() {
         "poor earned nothing in the last epoch; if that is intended, set `earns = false`",
     );
     run(&home, &up(", earns = false"));
+}
+
+#[test]
+fn a_service_keeps_its_port_and_a_neuron_cannot_name_it_as_its_own() {
+    let home = Home::new();
+    let file = |env: &str| {
+        let miners = "miners = [{ name = 'mia', wait = false, command = 'SHOW' }]";
+        let service = "service = [{ name = 'api', command = 'SHOW' }]";
+        project(
+            &home,
+            &format!("{env}\n{service}\nnetwork.authorities = 1\n[[subnet]]\nname = 's'\n{miners}"),
+        )
+    };
+
+    let mut up = Command::new(TAONET);
+    up.args(["up", "-d", "--setup", &file("env.URL = ':${PORT}'")]).env("TAONET_HOME", home.0.path());
+    assert!(
+        said(&up.env_remove("PORT").output().expect("taonet runs")).contains("only a service has a PORT")
+    );
+
+    let network = home.up(&["--setup", &file("env.PORT = 8000")]);
+    assert_eq!(seen(&home, "service")["PORT"], network["services"][0]["port"].to_string());
+    assert_eq!(seen(&home, "mia")["PORT"], "8000");
 }
