@@ -234,7 +234,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         self.run("resume", *self._processes(names))
 
     def restart(self, *names: str, timeout: Duration | None = None) -> None:
-        """Restarts nodes, services or neurons, and waits for them. Edits to code, `command` and `env` apply."""
+        """Restarts processes, and waits until services and miners serve. Edits to code, `command` and `env` apply."""
         names = self._processes(names)
         self._killed -= self._killed if "all" in names else set(names)
         self._wait(["restart", *names], timeout, f"{', '.join(names)} to restart")

@@ -60,3 +60,26 @@ def test_the_generated_test_passes_without_a_warning(tmp_path):
     done = subprocess.run(line, cwd=tmp_path, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     assert done.returncode == 0 and "1 passed" in done.stdout, done.stdout
     assert "warning" not in done.stdout.lower(), done.stdout
+
+
+def at_mainnets_pace(folder, validator):
+    (folder / "judge.py").write_text(START + validator)
+    (folder / "subnet.toml").write_text("""
+        network = { preset = "mainnet", authorities = 1 }
+        [[subnet]]
+        name = "s"
+        validators = [{ name = "judge", stake = "10000", sdk = true, command = "python3 judge.py" }]
+        miners = [{ name = "one", uid = 2, command = false }]""")
+    return ["taonet", "up", "--setup", folder / "subnet.toml", "--sdk-port", "0", "--until-epoch", "1"]
+
+
+def test_a_validator_that_never_sets_weights_fails_the_start_without_three_real_epochs(tmp_path, monkeypatch):
+    monkeypatch.setenv("TAONET_NEURON_TIMEOUT", "3s")
+    done = subprocess.run(at_mainnets_pace(tmp_path, "time.sleep(9999)"), capture_output=True, text=True)
+    assert done.returncode == 1 and "judge: it has set no weights after" in done.stderr, done.stderr
+
+
+def test_a_validator_that_sets_weights_only_once_does_not_hold_up_the_epoch(tmp_path):
+    once = "client.execute(bt.SetWeights(netuid=1, weights={2: 1}), wallet).raise_for_failure(); time.sleep(9999)"
+    done = subprocess.run(at_mainnets_pace(tmp_path, once), capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr

@@ -244,6 +244,8 @@ def test_a_program_that_loads_the_sdk_without_the_shim_fails(taonet, command):
     with pytest.raises(package.TaonetError, match="ann: its program has loaded the SDK without taonet's") as caught:
         taonet.up(network).check()
     assert "PYTHONPATH=$PYTHONPATH:" in caught.value.remedy
+    for started in taonet.networks:
+        started.may_crash("ann")
 
 
 @pytest.mark.parametrize(

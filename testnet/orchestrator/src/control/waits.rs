@@ -42,7 +42,7 @@ use crate::{
     },
 };
 use std::{env, time::Duration};
-use taonet_api::{ApiError, Client, ErrorName};
+use taonet_api::{ApiError, Client, ErrorName, proto::Production};
 use taonet_chain::CallError;
 use taonet_subnets::values;
 use tokio::time::{Instant, sleep};
@@ -64,6 +64,9 @@ pub(crate) const MAX_STRETCH: u32 = 5;
 
 /// A validator must set its first weights within this number of epochs.
 const EPOCHS_TO_WEIGHTS: u64 = 3;
+
+/// If those epochs would take longer than this at one block a slot, and blocks come early, they only double the limit.
+const LONGEST_FOR_BLOCKS: Duration = Duration::from_secs(300);
 
 /// The last transaction of a program that has exited gets this number of blocks.
 const BLOCKS_AFTER_EXIT: u64 = 2;
@@ -379,8 +382,12 @@ impl Wait<'_> {
             format!(" waiting for {}, which has {lack}{}", neuron.name, last_words(neuron))
         });
 
-        let mut limit = self.limit.saturating_add(Duration::from_millis(blocks.saturating_mul(self.slot_ms)));
         let used = started.elapsed();
+        let mut for_blocks = Duration::from_millis(blocks.saturating_mul(self.slot_ms));
+        if for_blocks > LONGEST_FOR_BLOCKS && used > self.limit && self.blocks_come_early().await {
+            for_blocks = self.limit;
+        }
+        let mut limit = self.limit.saturating_add(for_blocks);
 
         // On a busy computer, the time in which a starting program had to wait for a processor does not count.
         if used > limit
@@ -400,6 +407,11 @@ impl Wait<'_> {
         }
     }
 
+    /// Whether a command makes the blocks, so that they need not take their slots.
+    async fn blocks_come_early(&self) -> bool {
+        self.client.control().await.is_ok_and(|control| control.production() != Production::Interval)
+    }
+
     /// The clause of an error that names the `limit` which has run out, and says how to raise it.
     fn after(&self, limit: Duration) -> String {
         // A stretched limit is no round number.
@@ -409,7 +421,9 @@ impl Wait<'_> {
         } else {
             format!("raise {TIMEOUT_VARIABLE}")
         };
-        format!(" after {limit:?} (to wait longer, {setting}, or timeout= in Python)")
+        format!(
+            " after {limit:?} (to wait longer, {setting}, start_timeout in the network file, or timeout= in Python)"
+        )
     }
 }
 

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     base::{Ports, Process, Screen, process::OwnerLock, request_failure, system_failure, unwritable},
     control::{
-        TimeControl, pace, sales,
+        Pace, TimeControl, pace, sales,
         waits::{readiness, start_order, wait_report},
     },
     disk::{
@@ -97,7 +97,7 @@ pub async fn start_showing(
         let node = &network.nodes[0];
         let works =
             async { readiness::start(node, record, held_back).await.map_err(|failure| failure.error) };
-        let works = Box::pin(with_early_blocks(record, new.options, Box::pin(works)));
+        let works = Box::pin(at_pace(record, new.options, Pace::default(), Box::pin(works)));
         wait_report::saying(record, screen, works).await
     };
 
@@ -189,14 +189,24 @@ pub(super) fn apply_setup(record: &NetworkRecord, options: &Options) -> Result<(
     if options.held { Ok(()) } else { sales::start(record, options.setup.as_ref()) }
 }
 
-/// Runs `work`. Meanwhile blocks come as fast as programs of the official SDK can follow, if the options allow it.
+/// Runs `work`, which waits for epochs. Meanwhile blocks come as fast as programs of the official SDK can follow, if
+/// the options allow it.
 pub async fn with_early_blocks<T>(
     record: &NetworkRecord,
     options: &Options,
     work: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
+    at_pace(record, options, Pace::until_epoch(record), work).await
+}
+
+async fn at_pace<T>(
+    record: &NetworkRecord,
+    options: &Options,
+    pace: Pace,
+    work: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
     if options.allows_early_blocks() && pace::has_sdk_programs(record) {
-        pace::during(record, work).await
+        pace::during(record, pace, work).await
     } else {
         work.await
     }

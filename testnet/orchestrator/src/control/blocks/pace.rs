@@ -147,6 +147,12 @@ impl Pace {
         Pace { follows: true, ..Pace::default() }
     }
 
+    /// The pace for `--until-epoch`. With long slots, a validator that sets weights less often than once a tempo would
+    /// otherwise hold up each epoch for an hour.
+    pub(crate) fn until_epoch(record: &NetworkRecord) -> Pace {
+        Pace { is_eager: Duration::from_millis(record.slot_ms) > LONGEST_PAUSE, ..Pace::default() }
+    }
+
     /// The pace for `taonet drill`.
     pub(crate) fn drilling() -> Pace {
         Pace { is_eager: true, ..Pace::following() }
@@ -374,13 +380,13 @@ fn spare(chain: &OnChain, rate_limit: u64, only_polls: bool, epochs_wait: bool) 
 /// Runs `work` while blocks come at this pace. Afterwards, and if blocks cannot be mined, they come once in a slot.
 pub(crate) async fn during<T>(
     record: &NetworkRecord,
+    mut pace: Pace,
     work: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
     let Ok(control) = TimeControl::of(record).await else { return work.await };
 
     let is_done = tokio::sync::Notify::new();
     let mine = async |paused: &Paused<'_>| {
-        let mut pace = Pace::default();
         loop {
             // Only this wait may be cut short. A request to hold or to mine could arrive after the release.
             let blocks = tokio::select! {
