@@ -74,7 +74,7 @@ pub fn all(home: &Home, genesis: impl FnOnce() -> Option<String>) -> Vec<GuestNo
 
     let node = |entry: fs::DirEntry| {
         let name = entry.file_name().into_string().ok().filter(|name| check_name(name).is_ok())?;
-        let key_file = NodeDir::at(&entry.path()).key();
+        let key_file = NodeDir::at(entry.path()).key();
         Some(GuestNode { name, account: load_account(&key_file).ok()?, key_file })
     };
     entries.filter_map(node).collect()
