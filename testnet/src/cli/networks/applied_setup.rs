@@ -107,7 +107,7 @@ pub(super) fn warn_if_edited(record: &NetworkRecord, output: Output) {
     let Some(applied) = AppliedSetup::read(record) else { return };
     match applied.source() {
         Some(Ok(source)) if fingerprint(&source) != applied.fingerprint => {
-            applied.warn(EDITED, record, output)
+            applied.warn(EDITED, record, output);
         }
         // An earlier release may have accepted the same file.
         Some(Err(_)) => applied.warn(UNREADABLE, record, output),
