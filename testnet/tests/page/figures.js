@@ -1,6 +1,8 @@
 // The live page shows no failed forecast, refused quote or typed limit as a result. `scripts/test/page.sh` runs this
 // file in a real browser, on a real network.
 
+/* global state */
+
 const assert = require('node:assert/strict');
 const { execFileSync } = require('node:child_process');
 const fs = require('node:fs');
