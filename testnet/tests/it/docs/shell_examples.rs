@@ -343,7 +343,9 @@ impl Reader {
     fn open_in(&self, clone: &Path, page: &str) -> String {
         let page = fs::read_to_string(clone.join(page)).expect("a page");
         if asks_for_a_clone(&page) {
-            for entry in fs::read_dir(clone).expect("the repository").flatten() {
+            // Through a link, `taonet init --existing` would write its workflow into the repository.
+            let entries = fs::read_dir(clone).expect("the repository").flatten();
+            for entry in entries.filter(|entry| entry.file_name() != ".github") {
                 symlink(entry.path(), self.here.path().join(entry.file_name())).expect("a link");
             }
         }
