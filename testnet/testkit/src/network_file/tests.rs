@@ -12,6 +12,8 @@ use taonet_simulator::{
 const KEYS: &str = r#"?seed = #
 ?isolate = false
 ?share = ['data', '~/a #']
+?env = { URL = 'http://${api.port}/$${#}' }
+?start_timeout = '#s'
 ?runtime = 495
 ?revision = 2|revision = 3
 [network]
@@ -26,6 +28,11 @@ const KEYS: &str = r#"?seed = #
 name = 'whale'|address = 'whale'
 ?balance = #.5
 ?trades = [{ subnet = 'own', with = 'whale', policy = 'whale:#@100..200' }]
+[[service]]
+name = 'api'
+command = 'serve #'
+?env = { LEVEL = # }
+?wait = false
 [[subnet]]
 name = 'placed'
 ?market = true|market = { share = '1%', price = 0.5, tao = #0, miners_sell = '#%', validators_sell = '1%' }
@@ -42,6 +49,7 @@ name = 'own'
 ?params = { immunity_period = # }|params = { user_liquidity_enabled = false }
 ?timeout_ms = #|patience_ms = #
 ?max_sleep = '#s'
+?env = { PATH = 'bin:${PATH}' }
 [[subnet.validators]]
 name = 'judge'
 stake = #
@@ -51,6 +59,7 @@ stake = #
 ?coldkey = 'firm'
 ?policy = 'late:1'|command = 'python3 "a #.py"'
 ?sdk = true
+?env = { DEBUG = true }
 [[subnet.miners]]
 name = 'worker'
 ?count = 3
@@ -58,7 +67,9 @@ name = 'worker'
 ?coldkey = 'farm'
 ?policy = 'sweep+slow:#'|command = false
 ?sdk = false
-?wait = false"#;
+?env = { WORKERS = # }
+?wait = false
+?earns = false"#;
 
 const SCENARIO: &str = "schema = 1\nname = 's'\ntime.until.blocks = 100\n";
 
@@ -84,7 +95,7 @@ fn random_file(percent: u64) -> String {
 #[test]
 fn the_list_has_every_key() {
     let neurons = ["[[subnet]]\n[[subnet.validators]]", "[[subnet]]\n[[subnet.miners]]"];
-    for table in ["", "[network]", "[[account]]", "[[subnet]]"].into_iter().chain(neurons) {
+    for table in ["", "[network]", "[[account]]", "[[service]]", "[[subnet]]"].into_iter().chain(neurons) {
         let error = toml::from_str::<NetworkSpec>(&format!("{table}\nzzz = 1")).expect_err("an unknown key");
 
         for key in error.message().split('`').skip(3).step_by(2) {
