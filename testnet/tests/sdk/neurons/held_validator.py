@@ -10,6 +10,8 @@ import bittensor as bt
 
 FOLDER, NETUID = Path(sys.argv[1]), int(os.environ["BT_NETUID"])
 IS_11 = bt.__version__.startswith("11.")
+# SDK 9 has another name for the number of attempts.
+ONCE = {"max_retries" if bt.__version__.startswith("9.") else "max_attempts": 1}
 
 
 def after_hold(nonce: int) -> int:
@@ -48,5 +50,5 @@ while True:
         if IS_11:
             print(client.execute(bt.SetWeights(netuid=NETUID, uids=uids, weights=weights), wallet), flush=True)
         else:
-            print(client.set_weights(wallet, NETUID, uids, weights, max_attempts=1), flush=True)
+            print(client.set_weights(wallet, NETUID, uids, weights, wait_for_inclusion=True, **ONCE), flush=True)
     time.sleep(0.05)
