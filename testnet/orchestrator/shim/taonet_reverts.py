@@ -1,7 +1,10 @@
 """Makes the SDK forget its nonces and block hashes after a revert, which no real chain does to a final block.
 
-Every revert and recovery writes a new number into the network's file `last-branch`. Each method that answers from a
-cache first compares that file with what its object has seen. A request would count against injected limits.
+It also forgets them after a node's restart. A waiting extrinsic is then lost, while on mainnet other nodes would have
+it. The SDK keeps its nonce reserved, so the next extrinsic would wait for one that never comes.
+
+Each of these events writes a new number into one of the network's `FILES`. Each method that answers from a cache first
+compares them with what its object has seen. A request would count against injected limits.
 """
 
 from __future__ import annotations
@@ -18,6 +21,7 @@ if TYPE_CHECKING:
 
 #: The folders of the shim for the networks of this process.
 SHIMS = [os.path.dirname(os.path.abspath(__file__))]
+FILES = ("last-branch", ".last-restart")
 
 
 def networks() -> Iterator[str]:
@@ -30,24 +34,24 @@ def networks() -> Iterator[str]:
                 yield from (os.path.join(folder, name) for name in os.listdir(folder))
 
 
-def branches() -> set[tuple[str, bytes]]:
+def events() -> set[tuple[str, bytes]]:
     found = set()
-    for folder in networks():
-        # A network without a revert has no such file.
-        with suppress(OSError), open(os.path.join(folder, "last-branch"), "rb") as file:
-            found.add((folder, file.read(20)))
+    for path in (os.path.join(folder, name) for folder in networks() for name in FILES):
+        # The first event makes the file.
+        with suppress(OSError), open(path, "rb") as file:
+            found.add((path, file.read(20)))
     return found
 
 
 def clearing(*caches: str) -> Callable[[Function], Function]:
-    """Wraps a method, so that it first calls these dotted attributes of its object if a network was reverted."""
+    """Wraps a method, so that it first calls these dotted attributes of its object after a revert or a restart."""
 
     def refresh(client: Any) -> None:
         from operator import attrgetter
 
-        now = branches()
-        if not now <= vars(client).get("_taonet_branches", set()):
-            client._taonet_branches = now
+        now = events()
+        if not now <= vars(client).get("_taonet_events", set()):
+            client._taonet_events = now
             for name in caches:
                 # Older releases have fewer caches.
                 with suppress(AttributeError):

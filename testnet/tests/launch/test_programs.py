@@ -319,6 +319,8 @@ def test_the_programs_outlast_their_node(taonet):
     height = net.height
     net.epochs(2)
     assert net["judge"].last_update > height and net["smart"].incentive == 1
+    # The nonce of the lost weights was used again, so the next ones did not wait for them.
+    assert "did not respond" not in net.logs("judge", lines=999)
 
 
 @pytest.mark.parametrize("program", [["miner.py", "--external-ip", "127.0.0.2"], ["validator.py"]])

@@ -192,6 +192,11 @@ impl NetworkDir {
         self.0.join("last-branch")
     }
 
+    /// When a node was last restarted, and so lost its mempool. The shim watches it too.
+    pub(crate) fn last_restart(&self) -> PathBuf {
+        self.0.join(".last-restart")
+    }
+
     /// The last block of the latest warp, or of a start with early blocks. The shim spells this name too.
     pub(crate) fn skipped_until(&self) -> PathBuf {
         self.0.join(".skipped-until")

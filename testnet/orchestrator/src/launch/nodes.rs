@@ -19,6 +19,7 @@ use std::{
     fs,
     io::{self, ErrorKind, Write},
     path::Path,
+    time::{SystemTime, UNIX_EPOCH},
 };
 use taonet_api::{ApiError, network_id::NetworkId};
 use taonet_node::store::Syncs;
@@ -112,10 +113,17 @@ pub async fn restart(record: &mut NetworkRecord, index: usize) -> Result<Node, A
     }
 
     node.note_lost_database().map_err(system)?;
+    note_restart(record).map_err(system)?;
     let process = start(record, node).map_err(system)?;
     record.nodes[index].process = Some(process);
     record.write().map_err(system)?;
     connect(&record.nodes[index]).await
+}
+
+/// Tells the shim that the SDK's nonces may count transactions which were lost with the node's mempool.
+fn note_restart(network: &NetworkRecord) -> io::Result<()> {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    fs::write(network.folder().last_restart(), now.as_millis().to_string())
 }
 
 /// Notes in the log of a process that `taonet kill` has ended it.
