@@ -32,7 +32,7 @@ jobs:
           python-version: "3.11"
       - uses: actions/setup-node@v6
         with:
-          node-version: "20"
+          node-version: "26"
       - name: Install micromamba, with which .ci/run installs the linters
         uses: mamba-org/setup-micromamba@v2
         with:

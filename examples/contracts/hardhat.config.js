@@ -1,19 +1,16 @@
 // For Hardhat: `--network taonet`, with the variables of the tutorial.
-const { subtask } = require('hardhat/config');
-const { TASK_COMPILE_SOLIDITY_GET_SOLC_BUILD } = require('hardhat/builtin-tasks/task-names');
+import { fileURLToPath } from 'node:url';
+import { configVariable, defineConfig } from 'hardhat/config';
+import solc from 'solc/package.json' with { type: 'json' };
 
 // Hardhat uses the compiler of package.json, so that it downloads none.
-const { version } = require('solc/package.json');
-subtask(TASK_COMPILE_SOLIDITY_GET_SOLC_BUILD, async () =>
-  ({ version, longVersion: version, isSolcJs: true, compilerPath: require.resolve('solc/soljson.js') }));
+const path = fileURLToPath(import.meta.resolve('solc/soljson.js'));
 
-const { ETH_RPC_URL: url = '', KEY: key } = process.env;
-
-module.exports = {
-  solidity: { version, settings: { evmVersion: 'cancun', optimizer: { enabled: true } } },
+export default defineConfig({
+  solidity: { version: solc.version, path, settings: { evmVersion: 'cancun', optimizer: { enabled: true } } },
   paths: { sources: 'src' },
   networks: {
-    taonet: { url, accounts: key ? [key] : [] },
-    hardhat: { hardfork: 'cancun' },
+    taonet: { type: 'http', url: configVariable('ETH_RPC_URL'), accounts: [configVariable('KEY')] },
+    default: { type: 'edr-simulated', hardfork: 'cancun' },
   },
-};
+});

@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../.."
 
 cache="$caches/lint"
 from_pypi="ruff==0.17.8 mypy==1.15.0"
-from_npm="eslint@9.39.1 @eslint/js@9.39.1 globals@16.5.0"
+from_npm="eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0"
 
 # shellcheck disable=SC2086 # lists of packages
 install_tools() {

@@ -1,21 +1,20 @@
 #!/bin/sh
 # Tests the live page, the reports and the playground in a headless Chromium; CHROMIUM may name its file.
 #
-# With `install`, it only installs what is missing: Chromium and Node.js with apt-get, and some packages of npm once for
-# this user. Otherwise it runs the tests. The program comes from `cargo build`.
+# With `install`, it only installs what is missing: Chromium with apt-get, and some packages of npm once for this user.
+# Otherwise it runs the tests. The program comes from `cargo build`.
 set -eu
 cd "$(dirname "$0")/../.."
 . scripts/common.sh
 
 cache="$caches/page"
 # They drive the browser, check accessibility, simulate colour blindness, and sign for a contract.
-packages="playwright-core@1.48.2 axe-core@4.10.3 culori@4.0.2 ethers@6.17.0"
+packages="playwright-core@1.66.1 axe-core@4.14.2 culori@4.0.2 ethers@6.18.0"
 
 browser() { command -v "${CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome; }
 
 if [ "${1:-}" = install ]; then
     browser >/dev/null || apt_install chromium fonts-dejavu-core
-    command -v npm >/dev/null || apt_install nodejs npm
     # shellcheck disable=SC2086 # a list of packages
     once "$cache" "$packages" npm_in "$cache" install $packages
 else

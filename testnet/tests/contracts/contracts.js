@@ -324,12 +324,12 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
     const hardhat = 'node_modules/.bin/hardhat';
     assert.match(await run(hardhat, ['compile'], { ETH_RPC_URL: undefined, KEY: undefined }), /Compiled \d+ Solidity/);
     fs.writeFileSync('deploy.js', `
-      const { BrowserProvider, ContractFactory } = require('ethers');
-      const { abi, bytecode } = artifacts.readArtifactSync('Token');
-      new BrowserProvider(network.provider).getSigner()
-        .then(signer => new ContractFactory(abi, bytecode, signer).deploy('H', 9))
-        .then(token => token.waitForDeployment())
-        .then(token => console.log(token.target));`);
+      import { BrowserProvider, ContractFactory } from 'ethers';
+      import { artifacts, network } from 'hardhat';
+      const { abi, bytecode } = await artifacts.readArtifact('Token');
+      const signer = await new BrowserProvider((await network.create()).provider).getSigner();
+      const token = await new ContractFactory(abi, bytecode, signer).deploy('H', 9);
+      console.log((await token.waitForDeployment()).target);`);
     const address = (await run(hardhat, ['run', '--network', 'taonet', 'deploy.js'])).trim();
     assert.equal(await new ethers.Contract(address, artifact('Token').abi, provider).balanceOf(alice), 9n);
   });
@@ -359,7 +359,8 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
   });
 
   it("random programs end as they do in Hardhat's engine", async () => {
-    const other = require('hardhat').network.provider;
+    const { network } = await import(require.resolve('hardhat'));
+    const { provider: other } = await network.create();
     const opcodes = ('0102030405060708090a0b101112131415161718191a1b1c1d2035363738393d5152535455585959'
       + '5c5d5e8391a1').match(/../g);
     let returned = 0;

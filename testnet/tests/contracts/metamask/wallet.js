@@ -19,8 +19,15 @@ for (const [action, answer] of Object.entries({
   'AccountsController:getSelectedAccount': {},
   'AccountsController:getState': { internalAccounts: { accounts: {} } },
   'ApprovalController:addRequest': Promise.resolve({}),
+  'AnalyticsController:getState': {},
+  'ConfigRegistryController:getNetworkConfigByCaip2ChainId': undefined,
+  'ConfigRegistryController:getState': { configs: { networks: {} } },
+  'ConnectivityController:getState': { connectivityStatus: 'online' },
+  'KeyringController:getState': { keyrings: [] },
   'RemoteFeatureFlagController:getState': { remoteFeatureFlags: {} },
 })) messenger.registerActionHandler(action, () => answer);
+messenger.registerActionHandler('KeyringController:signTransaction',
+  async transaction => transaction.sign(Buffer.from(key.slice(2), 'hex')));
 
 async function main() {
   const rpcEndpoints = [{ type: 'custom', url, networkClientId }];
@@ -32,24 +39,20 @@ async function main() {
     getRpcServiceOptions: () => ({ fetch, btoa }),
     getBlockTrackerOptions: () => ({ pollingInterval: 100 }),
   });
-  await network.initializeProvider();
+  network.init();
+  await network.lookupNetwork();
   const { provider } = network.getSelectedNetworkClient();
-  const shared = { messenger, getCurrentNetworkEIP1559Compatibility: () => network.getEIP1559Compatibility() };
-  const fees = new GasFeeController({
-    ...shared,
+  new GasFeeController({
+    messenger,
     getProvider: () => provider,
+    getCurrentNetworkEIP1559Compatibility: () => network.getEIP1559Compatibility(),
     getCurrentNetworkLegacyGasAPICompatibility: () => false,
     EIP1559APIEndpoint: '',
   });
   const wallet = new TransactionController({
-    ...shared,
-    getGasFeeEstimates: options => fees.fetchGasFeeEstimates(options),
-    getNetworkClientRegistry: () => network.getNetworkClientRegistry(),
-    getNetworkState: () => network.state,
-    incomingTransactions: { isEnabled: () => false },
+    messenger,
     isFirstTimeInteractionEnabled: () => false,
     isSimulationEnabled: () => false,
-    sign: async transaction => transaction.sign(Buffer.from(key.slice(2), 'hex')),
   });
   for (const request of JSON.parse(requests)) await (await wallet.addTransaction(request, { networkClientId })).result;
   while (wallet.state.transactions.some(one => one.status === 'submitted')) {
