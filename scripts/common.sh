@@ -48,7 +48,7 @@ apt_install() {
 
 # Installs into the folder $1 with `npm $2…`.
 npm_in() {
-    command -v npm >/dev/null || die "Node.js is missing" "install it (Debian: apt-get install npm) and run this again"
+    command -v npm >/dev/null || die "Node.js is missing" "install version 26 from https://nodejs.org, and run this again"
     prefix=$1
     shift
     npm "$@" --silent --ignore-scripts --no-audit --no-fund --prefix "$prefix" ||
@@ -76,19 +76,8 @@ program_folder() {
     (cd "${CARGO_TARGET_DIR:-target}/debug" && pwd)
 }
 
-# Makes sure that Rust has its standard library for the target $1. If not, Rust $2 is installed with it below the folder
-# $3, and comes first on the PATH.
+# Makes sure that Rust has its standard library for the target $1.
 rust_for() {
-    [ ! -d "$(rustc --print target-libdir --target "$1")" ] || return 0
-    tools=$3/rust-$2
-    if [ ! -f "$tools/installed" ]; then
-        command -v micromamba >/dev/null 2>&1 || die "Rust's standard library for $1 is missing" \
-            "run \`rustup target add $1\`, or install micromamba, with which this script installs it"
-        say "installing Rust $2 with its standard library for $1 into $tools"
-        rm -rf "$tools"
-        micromamba create -y -q -p "$tools" -c conda-forge --no-deps libgcc libzlib \
-            "rust=$2" "rust-std-$1=$2" "rust-std-$(uname -m)-unknown-linux-gnu=$2" >&2
-        : > "$tools/installed"
-    fi
-    export PATH="$tools/bin:$PATH"
+    [ -d "$(rustc --print target-libdir --target "$1")" ] || rustup target add "$1" >&2 ||
+        die "Rust's standard library for $1 is missing" "install Rust from https://rustup.rs, and run this again"
 }

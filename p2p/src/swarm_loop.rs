@@ -22,6 +22,8 @@
 //! at a revert. `discovery.rs` finds peers. `peers`, `dialer`, `connections` and `failures`
 //! only keep records, on which this loop acts.
 
+#![allow(unreachable_code, reason = "libp2p's derive handles the events of behaviours that have none")]
+
 use crate::{
     Address, Discovery, Error, Limits, NodeFaults, Version,
     address::{node_id, peer_id},

@@ -6,11 +6,10 @@ cd "$(dirname "$0")/../.."
 . scripts/common.sh
 
 target=aarch64-apple-darwin
-rust=1.96.0
 cache="$caches/apple"
 mkdir -p "$cache"
 
-rust_for $target $rust "$cache"
+rust_for $target
 
 # Stands in for Apple's C compiler and archiver, which only build scripts call: it writes an empty result.
 cat > "$cache/no-compiler" <<'STUB'

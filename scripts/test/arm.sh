@@ -6,17 +6,12 @@ cd "$(dirname "$0")/../.."
 . scripts/common.sh
 
 target=aarch64-unknown-linux-gnu
-# conda-forge has no newer standard library for this target. The pure crates compile with it.
-rust=1.94.0
-cache="$caches/arm"
-mkdir -p "$cache"
 
 for tool in aarch64-linux-gnu-gcc qemu-aarch64; do
     command -v $tool >/dev/null 2>&1 ||
         die "$tool is missing" "install it (Debian: apt-get install gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user)"
 done
-rust_for $target $rust "$cache"
-set -- --ignore-rust-version "$@"
+rust_for $target
 
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-target}/arm" CC_aarch64_unknown_linux_gnu=aarch64-linux-gnu-gcc
 export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc

@@ -131,7 +131,7 @@ impl StateRead for MemoryState {
             return Box::new(empty());
         }
 
-        let prefix = RawKey::from_slice(prefix);
+        let prefix = RawKey::from(prefix);
         Box::new(entries.take_while(move |(key, _)| key.starts_with(&prefix)).map(copied))
     }
 }
@@ -284,7 +284,7 @@ pub(crate) fn scan_changed<'a>(
     }
 
     // Both sides are sorted, so they are merged. A change hides the entry of the base with the same key.
-    let prefix = RawKey::from_slice(prefix);
+    let prefix = RawKey::from(prefix);
     let mut below = below.peekable();
     let mut above = above.take_while(move |(key, _)| key.starts_with(&prefix)).peekable();
 

@@ -22,7 +22,7 @@ use taonet_subnets::yuma::mechanisms::netuid_of;
 
 /// The encoded form of a key. It is on the stack, because most keys are needed only for one read. A key of more
 /// than 96 bytes moves to the heap. Its bytes equal those of a `Vec` in both cases.
-pub(crate) type RawKey = smallvec::SmallVec<[u8; 96]>;
+pub(crate) type RawKey = smallvec::SmallVec<u8, 96>;
 
 /// A key whose encoded form sorts like the key itself.
 pub trait Key: Sized {
@@ -45,7 +45,7 @@ macro_rules! integer_key {
                 subnet(*self)
             }
             fn encode(&self, out: &mut RawKey) {
-                out.extend_from_slice(&self.to_be_bytes());
+                out.extend_from_slice_copy(&self.to_be_bytes());
             }
             fn decode(bytes: &mut &[u8]) -> Option<Self> {
                 let (head, tail) = bytes.split_first_chunk()?;
@@ -62,7 +62,7 @@ macro_rules! bytes_key {
     ($($wrapper:ident),*) => {$(
         impl Key for $wrapper {
             fn encode(&self, out: &mut RawKey) {
-                out.extend_from_slice(&self.0);
+                out.extend_from_slice_copy(&self.0);
             }
             fn decode(bytes: &mut &[u8]) -> Option<Self> {
                 let (head, tail) = bytes.split_first_chunk()?;

@@ -37,7 +37,11 @@ use tokio::{
 };
 use tokio_rustls::{
     TlsConnector,
-    rustls::{ClientConfig, RootCertStore, pki_types::ServerName},
+    rustls::{
+        ClientConfig, RootCertStore,
+        crypto::{CryptoProvider, ring},
+        pki_types::ServerName,
+    },
 };
 
 /// The pause after the system refused a connection, for example because too many files are open.
@@ -137,6 +141,12 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
+/// The cryptography of TLS. It has no post-quantum key exchange, for which the build would compile another C library.
+#[expect(deprecated, reason = "rustls recommends that other library")]
+pub fn tls_provider() -> Arc<CryptoProvider> {
+    Arc::new(ring::default_provider())
+}
+
 /// Connects to the server of a URL. With TLS, the server needs a certificate from a public certificate authority.
 pub async fn connect(url: &Uri, with_tls: bool) -> io::Result<Box<dyn Stream>> {
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
@@ -146,7 +156,11 @@ pub async fn connect(url: &Uri, with_tls: bool) -> io::Result<Box<dyn Stream>> {
     }
 
     let roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
-    let config = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+    let config = ClientConfig::builder_with_provider(tls_provider())
+        .with_safe_default_protocol_versions()
+        .map_err(io::Error::other)?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
     Ok(Box::new(TlsConnector::from(Arc::new(config)).connect(name, plain).await?))
 }

@@ -18,7 +18,7 @@ use std::{
     path::Path,
     sync::Arc,
 };
-use taonet_api::{client::Access, secrets::read_secret};
+use taonet_api::{client::Access, connections::tls_provider, secrets::read_secret};
 use tokio_rustls::{
     TlsAcceptor,
     rustls::{
@@ -148,7 +148,9 @@ fn acceptor(dir: &Path, settings: &TlsSettings) -> Result<TlsAcceptor, Error> {
         Error::config(&key, "no private key found", "use PEM format: -----BEGIN PRIVATE KEY----- ...")
     })?;
 
-    let config = ServerConfig::builder().with_no_client_auth().with_single_cert(chain, secret);
+    let config = ServerConfig::builder_with_provider(tls_provider())
+        .with_safe_default_protocol_versions()
+        .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, secret));
     let mut config = config.map_err(|error| {
         Error::config(&key, error, "set tls under [rpc] to a certificate and its matching key")
     })?;

@@ -602,8 +602,11 @@ mod tests {
     fn acceptor() -> TlsAcceptor {
         use tokio_rustls::rustls::{ServerConfig, pki_types::PrivateKeyDer};
         let made = rcgen::generate_simple_self_signed(["127.0.0.1".into()]).expect("a certificate");
-        let key = PrivateKeyDer::try_from(made.key_pair.serialize_der()).expect("a key");
-        let config = ServerConfig::builder().with_no_client_auth();
+        let key = PrivateKeyDer::try_from(made.signing_key.serialize_der()).expect("a key");
+        let config = ServerConfig::builder_with_provider(taonet_api::connections::tls_provider())
+            .with_safe_default_protocol_versions()
+            .expect("ring has them")
+            .with_no_client_auth();
         TlsAcceptor::from(Arc::new(
             config.with_single_cert(vec![made.cert.der().clone()], key).expect("the key matches"),
         ))

@@ -529,7 +529,7 @@ fn with_tls(fixture: &Fixture, mode: u32) -> NodeConfig {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".into()]).expect("a certificate");
     let file = |name: &str| fixture.folder.path().join(name);
     fs::write(file("tls.pem"), made.cert.pem()).expect("written");
-    fs::write(file("tls.key"), made.key_pair.serialize_pem()).expect("written");
+    fs::write(file("tls.key"), made.signing_key.serialize_pem()).expect("written");
     fs::set_permissions(file("tls.key"), fs::Permissions::from_mode(mode)).expect("a mode");
     let mut config = fixture.config();
     config.settings.rpc.tls = Some(TlsSettings { certificate: "tls.pem".into(), key: "tls.key".into() });

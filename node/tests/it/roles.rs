@@ -32,7 +32,7 @@ async fn node(dir: &Path, network: &str, locked: bool) -> Handle {
 /// Makes a node require TLS and a token.
 fn lock(dir: &Path, settings: &mut Settings) {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".into()]).expect("a certificate");
-    let secret = made.key_pair.serialize_pem();
+    let secret = made.signing_key.serialize_pem();
     let files = [("tls.pem", made.cert.pem()), ("tls.key", secret), ("token", TOKEN.into())];
     for (name, text) in files {
         std::fs::write(dir.join(name), text).expect("written");

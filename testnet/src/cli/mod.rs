@@ -220,7 +220,8 @@ fn parse(commands: &[commands::ChainCommand], words: &[OsString], names: &Names)
         let Some(tip) = help::tip(&line, commands, &error) else {
             stdout::exit_with(&help::without_far_suggestion(error))
         };
-        Output { json: words.iter().any(|word| word == "--json"), quiet: false, yes: false }.error(&tip);
+        let output = Output { json: words.iter().any(|word| word == "--json"), quiet: false, yes: false };
+        let _ = output.error(&tip);
         std::process::exit(tip.exit_code.into())
     })
 }

@@ -224,11 +224,7 @@ fn fuzzed_values_are_read_back_as_they_are_printed() {
             Unit::Fixed64 => assert!(back.abs_diff(value) < 1 << 24 && param.display(back) == text, "{text}"),
             _ => assert_eq!(back, value, "{param} {text}"),
         }
-        assert_eq!(
-            param.read(&format!("{value} raw")).ok(),
-            Some(value).filter(|_| has_raw(param)),
-            "{param}"
-        );
+        assert_eq!(param.read(&format!("{value} raw")).ok(), has_raw(param).then_some(value), "{param}");
     });
 }
 

@@ -15,7 +15,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use evm::uint::{H160, H256, U256, U256Ext};
 use rlp::Rlp;
 use secp256k1::{
-    PublicKey, Secp256k1, SecretKey,
+    SecretKey,
     ecdsa::{self, RecoverableSignature, RecoveryId},
 };
 use serde::{Serialize, Serializer};
@@ -165,8 +165,8 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<SignedMessage, DecodeError> {
 /// Signs a message as a wallet does, and returns the raw transaction; `None` if `secret` is not a valid key.
 pub fn sign(secret: [u8; 32], nonce: u64, mut message: Message) -> Option<Vec<u8>> {
     let digest = secp256k1::Message::from_digest(keccak(&encode(nonce, &message, None)).0);
-    let key = SecretKey::from_byte_array(secret).ok()?;
-    let (id, signature) = Secp256k1::signing_only().sign_ecdsa_recoverable(digest, &key).serialize_compact();
+    let key = SecretKey::from_secret_bytes(secret).ok()?;
+    let (id, signature) = RecoverableSignature::sign_ecdsa_recoverable(digest, &key).serialize_compact();
     message.y_parity = id == RecoveryId::One;
     Some(encode(nonce, &message, Some(&Signature(signature))))
 }
@@ -174,8 +174,8 @@ pub fn sign(secret: [u8; 32], nonce: u64, mut message: Message) -> Option<Vec<u8
 /// Signs a hash as a wallet does. Returns the key's address, and `r`, `s` and `v`; `None` for an invalid key.
 pub(crate) fn sign_hash(secret: [u8; 32], hash: Hash) -> Option<(Address, Vec<u8>)> {
     let digest = secp256k1::Message::from_digest(hash.0);
-    let key = SecretKey::from_byte_array(secret).ok()?;
-    let (id, signature) = Secp256k1::signing_only().sign_ecdsa_recoverable(digest, &key).serialize_compact();
+    let key = SecretKey::from_secret_bytes(secret).ok()?;
+    let (id, signature) = RecoverableSignature::sign_ecdsa_recoverable(digest, &key).serialize_compact();
     let y_parity = id == RecoveryId::One;
     Some((recover(hash, &signature, y_parity)?, [&signature[..], &[27 + u8::from(y_parity)]].concat()))
 }
@@ -193,7 +193,7 @@ pub(crate) fn recover(hash: Hash, signature: &[u8], y_parity: bool) -> Option<Ad
     let id = if y_parity { RecoveryId::One } else { RecoveryId::Zero };
     let signature = RecoverableSignature::from_compact(signature, id).ok()?;
     let digest = secp256k1::Message::from_digest(hash.0);
-    let key: PublicKey = Secp256k1::verification_only().recover_ecdsa(digest, &signature).ok()?;
+    let key = signature.recover_ecdsa(digest).ok()?;
     keccak(&key.serialize_uncompressed()[1..]).0.last_chunk().copied().map(Address)
 }
 

@@ -110,7 +110,7 @@ fn an_added_node_has_the_token_and_the_certificate() {
     let ip = net.address.split_once(':').expect("a port").0;
     let made =
         rcgen::generate_simple_self_signed(["127.0.0.1".into(), ip.to_owned()]).expect("a certificate");
-    let (certificate, key) = (made.cert.pem(), made.key_pair.serialize_pem());
+    let (certificate, key) = (made.cert.pem(), made.signing_key.serialize_pem());
     fs::create_dir(net.file("n0/tls")).expect("a folder");
     for (path, secret) in [("token", TOKEN), ("n0/tls/pem", &certificate), ("n0/tls/key", &key)] {
         files::create(&net.file(path), secret.as_bytes(), 0o600).expect("written");

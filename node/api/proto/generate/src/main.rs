@@ -53,7 +53,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     fs::write(
         folder.join("taonet.v1.rs"),
-        format!("{HEADER} {:x}\n{code}", hash.finalize()),
+        format!("{HEADER} {}\n{code}", hex::encode(hash.finalize())),
     )?;
     fs::remove_dir_all(written)?;
 

@@ -311,7 +311,7 @@ pub(super) struct Commit {
 
 impl Commit {
     pub(super) fn secret(self, signer: AccountId, entropy: &[u8; 32]) -> Result<Secret, ApiError> {
-        let numbers = entropy.chunks_exact(2).map(|pair| u16::from_be_bytes([pair[0], pair[1]]));
+        let numbers = entropy.as_chunks().0.iter().copied().map(u16::from_be_bytes);
         let salt = if self.salt.is_empty() { numbers.take(SALT_NUMBERS).collect() } else { self.salt };
         Secret::new(&self.weights, signer, salt)
     }

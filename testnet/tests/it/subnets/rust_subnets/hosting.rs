@@ -278,9 +278,11 @@ fn a_miner_limits_the_questions_of_a_validator() -> Result<()> {
     static ANSWERS: AtomicU64 = AtomicU64::new(0);
 
     let validator = Validator::new(async |round: Round, _: &mut ()| {
-        while ANSWERS.load(Ordering::SeqCst) < 50_000
-            && round.ask::<u64>(&round.miners()[0], ()).await.is_ok()
-        {}
+        while ANSWERS.load(Ordering::SeqCst) < 50_000 {
+            if round.ask::<u64>(&round.miners()[0], ()).await.is_err() {
+                break;
+            }
+        }
         Ok(None)
     });
     let miner = Miner::new(async |_: Request<()>| Ok(ANSWERS.fetch_add(1, Ordering::SeqCst)));
