@@ -10,7 +10,9 @@ use api::runtime_types::{
     },
     substrate_fixed::FixedI128,
 };
-use subxt::{OnlineClient, PolkadotConfig, blocks::ExtrinsicEvents, tx::Payload, utils::AccountId32};
+use subxt::{
+    OnlineClient, PolkadotConfig, extrinsics::ExtrinsicEvents, transactions::Payload, utils::AccountId32,
+};
 use subxt_signer::sr25519::{Keypair, dev};
 
 #[subxt::subxt(runtime_metadata_path = "metadata.scale")]
@@ -26,18 +28,18 @@ const PORT: u16 = 8091;
 async fn main() -> Result<()> {
     let url = std::env::args().nth(1).ok_or("pass the node's URL")?;
     let client = Client::from_url(url).await?;
-    assert!(api::is_codegen_valid_for(&client.metadata()));
+    assert!(api::is_codegen_valid_for(client.at_current_block().await?.metadata_ref()));
 
-    let calls = api::tx().subtensor_module();
+    let calls = api::transactions().subtensor_module();
     send(&client, &calls.serve_axon(NETUID, 1, 0xC000_0201, PORT, 4, 4, 0, 0), &dev::bob()).await?;
 
-    let request = api::apis().neuron_info_runtime_api().get_neurons_lite(NETUID);
+    let request = api::runtime_apis().neuron_info_runtime_api().get_neurons_lite(NETUID);
     let neurons: Vec<NeuronInfoLite<AccountId32>> =
-        client.runtime_api().at_latest().await?.call(request).await?;
+        client.at_current_block().await?.runtime_apis().call(request).await?;
     let uids = Vec::from_iter(neurons.iter().filter(|one| one.axon_info.port == PORT).map(|one| one.uid));
 
     let events = send(&client, &calls.set_weights(NETUID, uids, vec![u16::MAX], 0), &dev::alice()).await?;
-    assert!(events.has::<api::subtensor_module::events::WeightsSet>()?);
+    assert!(events.has::<api::subtensor_module::events::WeightsSet>());
 
     check_reads(&client).await
 }
@@ -47,33 +49,36 @@ async fn send(
     call: &impl Payload,
     key: &Keypair,
 ) -> Result<ExtrinsicEvents<PolkadotConfig>> {
-    let progress = client.tx().sign_and_submit_then_watch_default(call, key).await?;
+    let progress =
+        client.at_current_block().await?.transactions().sign_and_submit_then_watch_default(call, key).await?;
     Ok(progress.wait_for_finalized_success().await?)
 }
 
 /// Reads the results into the types that a subnet's code names.
 async fn check_reads(client: &Client) -> Result<()> {
     let bob = dev::bob().public_key().to_account_id();
-    let runtime = client.runtime_api().at_latest().await?;
+    let block = client.at_current_block().await?;
+    let runtime = block.runtime_apis();
 
-    let request = api::apis().neuron_info_runtime_api().get_neuron(NETUID, 0);
+    let request = api::runtime_apis().neuron_info_runtime_api().get_neuron(NETUID, 0);
     let alice: NeuronInfo<AccountId32> = runtime.call(request).await?.ok_or("no neuron")?;
     assert_eq!(alice.weights, [(1.into(), u16::MAX.into())]);
     assert!(matches!(alice.prometheus_info, PrometheusInfo { port: 0, .. }));
 
-    let request = api::apis().subnet_info_runtime_api().get_metagraph(NETUID);
+    let request = api::runtime_apis().subnet_info_runtime_api().get_metagraph(NETUID);
     let metagraph: Metagraph<AccountId32> = runtime.call(request).await?.ok_or("no subnet")?;
     assert_eq!(metagraph.hotkeys[1], bob);
     assert!(matches!(metagraph.moving_price, FixedI128 { bits: 0.., .. }));
     let _: Option<SubnetIdentityV3> = metagraph.identity;
 
     let owner_hotkey = 5;
-    let request = api::apis().subnet_info_runtime_api().get_selective_metagraph(NETUID, vec![owner_hotkey]);
+    let request =
+        api::runtime_apis().subnet_info_runtime_api().get_selective_metagraph(NETUID, vec![owner_hotkey]);
     let selected: SelectiveMetagraph<AccountId32> = runtime.call(request).await?.ok_or("no subnet")?;
     assert_eq!(selected.owner_hotkey, Some(alice.hotkey));
 
-    let key = api::storage().subtensor_module().axons(NETUID, bob);
-    let axon: AxonInfo = client.storage().at_latest().await?.fetch(&key).await?.ok_or("no axon")?;
+    let axons = api::storage().subtensor_module().axons();
+    let axon: AxonInfo = block.storage().fetch(axons, (NETUID, bob)).await?.decode()?;
     assert_eq!(axon.port, PORT);
     Ok(())
 }
