@@ -21,6 +21,9 @@ pub mod init;
 mod page;
 mod pipe;
 
+// A dependency only for its features; the workspace's Cargo.toml says why.
+use once_cell as _;
+
 /// Parses the command line and runs the command.
 pub fn run() -> std::process::ExitCode {
     cli::run(pipe::run)
