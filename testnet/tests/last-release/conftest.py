@@ -110,8 +110,10 @@ def rustc(built, tmp_path_factory):
 
     flags = {f"-L{path}" for one in built for path in one.get("linked_paths", [])}
     for one in built:
-        for library in [Path(file) for file in one.get("filenames", []) if file.endswith(".rlib")]:
-            flags.add(f"-Ldependency={library.parent}")
+        files = [Path(file) for file in one.get("filenames", [])]
+        # Each library and each macro has a folder of its own.
+        flags |= {f"-Ldependency={file.parent}" for file in files}
+        for library in [file for file in files if file.suffix == ".rlib"]:
             # A dependency may have a second build for build scripts and macros, which is not optimized.
             if one["package_id"] in members or (one["package_id"] in direct and one["profile"]["opt_level"] != "0"):
                 flags.add(f"--extern={one['target']['name']}={library}")
