@@ -141,8 +141,9 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
-/// The cryptography of TLS. It has no post-quantum key exchange, for which the build would compile another C library.
-#[expect(deprecated, reason = "rustls recommends that other library")]
+/// The cryptography of TLS, from ring. It has no post-quantum key exchange. AWS-LC has one, but would add a large C
+/// library to the build.
+#[expect(deprecated, reason = "rustls recommends AWS-LC")]
 pub fn tls_provider() -> Arc<CryptoProvider> {
     Arc::new(ring::default_provider())
 }
