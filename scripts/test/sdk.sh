@@ -96,14 +96,14 @@ for tool in 9 10 11 11.3.0 btcli turbobt older subxt javascript; do
         install_newest
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
             test_fork.py test_fork_extremes.py test_subnet.py test_miners.py test_baskets_11.py test_faults.py
-        run sdk-11 test_timelocks.py test_shim.py test_guard.py
+        run sdk-11 test_timelocks.py test_shim.py test_closing_11.py test_guard.py
         run sdk-11 test_old_blocks.py -k kept_epoch
         run sdk-11 test_proxies_11.py test_split.py test_checks_11.py test_extrinsics_11.py test_in_a_test.py \
             test_calls.py test_fork_check.py test_dumps.py test_own_process.py
         run sdk-11 test_reverts.py test_unlike_the_template.py test_differential.py test_newest_btcli.py ;;
     11.3.0)
         install sdk-11.3.0 bittensor==11.3.0 bittensor-core==0.1.5 websockets==16.1.1 pytest==8.3.5
-        run sdk-11.3.0 test_timelocks.py ;;
+        run sdk-11.3.0 test_timelocks.py test_closing_11.py ;;
     btcli)
         install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5

@@ -15,6 +15,7 @@ from contextlib import contextmanager
 from functools import lru_cache
 from typing import Any
 
+import taonet_closing
 import taonet_durations
 import taonet_external_ip
 import taonet_finality
@@ -50,6 +51,7 @@ def patch_clients() -> None:
     apply_patches(taonet_durations.PATCHES)
     apply_patches(taonet_pacing.PATCHES)
     apply_patches(taonet_finality.PATCHES)
+    apply_patches(taonet_closing.PATCHES)
     apply_patches(taonet_reverts.PATCHES)
     apply_patches(taonet_external_ip.PATCHES)
     apply_patches(taonet_versions.PATCHES)

@@ -13,11 +13,13 @@ import socket
 import subprocess
 import sys
 import time
+from importlib import import_module
 from pathlib import Path
 
 import pytest
 
 BOOK = Path(__file__).parents[3] / "docs/book"
+SHIM = Path(__file__).parents[2] / "orchestrator/shim"
 # The programs of the virtual environment come first, as if it were activated.
 PATH = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
 # scripts/test/sdk.sh names a runtime for tools and tests that need an older one. This is its key in a network file, and
@@ -85,6 +87,13 @@ class Network:
 
 #: The networks that the fixture `start` has started, and not yet ended.
 NETWORKS = []
+
+
+def pytest_configure():
+    """Gives the tests of the plain SDK one patch of the shim. Without it, SDK 11 can hang whenever it is closed."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.syspath_prepend(SHIM)
+        import_module("taonet_patches").apply_patches(import_module("taonet_closing").PATCHES)
 
 
 def pytest_runtest_logstart(nodeid):

@@ -28,6 +28,7 @@ const FILES: &[(&str, &str)] = &[
     ("taonet_timelocks.py", include_str!("../../../shim/taonet_timelocks.py")),
     ("taonet_durations.py", include_str!("../../../shim/taonet_durations.py")),
     ("taonet_finality.py", include_str!("../../../shim/taonet_finality.py")),
+    ("taonet_closing.py", include_str!("../../../shim/taonet_closing.py")),
     ("taonet_external_ip.py", include_str!("../../../shim/taonet_external_ip.py")),
     ("taonet_reverts.py", include_str!("../../../shim/taonet_reverts.py")),
     ("taonet_other_chains.py", include_str!("../../../shim/taonet_other_chains.py")),
