@@ -1,11 +1,17 @@
-//! Replaces the connections to a host that has vanished without closing them, and has come back.
+//! The connections to each peer. libp2p knows a peer by its key, and spreads messages over all its connections. That
+//! goes wrong if they do not all lead to one running process.
 //!
-//! Gossip and consensus greet a peer only on its first connection. If the peer restarts while that one still seems
-//! open, it is never greeted, and the dead connection swallows a part of its messages. So the swarm loop closes all
-//! connections to the peer, and both sides begin again, in two cases:
+//! *A host has vanished without closing its connections, and has come back.* Gossip and consensus greet a peer only on
+//! its first connection. If the peer restarts while that one still seems open, it is never greeted, and the dead
+//! connection swallows a part of its messages. So the swarm loop closes all connections to the peer, and both sides
+//! begin again, in two cases:
 //! 1. The first connection ends. The kernel ends it if the other host stops acknowledging data (`tcp.rs`).
 //! 2. A request times out on a connection, and the peer has a much newer one. This also works where the kernel cannot
 //!    help: on macOS, and behind a proxy. A peer that is only slow has no reason to connect again.
+//!
+//! *Two processes run with one key.* Each then misses a part of the gossip, and depends on the direct messages that
+//! make up for lost votes. If those went to the two in turn, the one that votes could miss all of them. The chain would
+//! stall, and the other one would conclude that its key is free. So a direct message then goes over every connection.
 
 use crate::config::SAME_DIAL_TIME;
 use libp2p::{PeerId, swarm::ConnectionId};
@@ -15,6 +21,8 @@ struct Connection {
     id: ConnectionId,
     peer: PeerId,
     opened_at: Instant,
+    /// Each process has its own. It is `None` until the peer has identified itself on this connection.
+    agent_version: Option<String>,
 }
 
 /// The open connections, oldest first.
@@ -23,7 +31,23 @@ pub(crate) struct Connections(Vec<Connection>);
 
 impl Connections {
     pub(crate) fn opened(&mut self, peer: PeerId, id: ConnectionId, now: Instant) {
-        self.0.push(Connection { id, peer, opened_at: now });
+        self.0.push(Connection { id, peer, opened_at: now, agent_version: None });
+    }
+
+    pub(crate) fn identified(&mut self, id: ConnectionId, agent_version: &str) {
+        if let Some(open) = self.0.iter_mut().find(|open| open.id == id) {
+            open.agent_version = Some(agent_version.into());
+        }
+    }
+
+    /// How often a direct message must be sent to reach every process that has this peer's key. libp2p cannot be told
+    /// which connection to use, but it takes them in turn.
+    pub(crate) fn copies_for(&self, peer: PeerId) -> usize {
+        let of_peer = || self.0.iter().filter(|open| open.peer == peer);
+        let mut agents = of_peer().filter_map(|open| open.agent_version.as_ref());
+        let first = agents.next();
+
+        if agents.all(|agent| Some(agent) == first) { 1 } else { of_peer().count() }
     }
 
     /// Removes a connection, and returns whether it was its peer's first.
@@ -61,5 +85,26 @@ mod tests {
         connections.opened(peer, late, now + SAME_DIAL_TIME * 3);
         assert_eq!([first, crossing, late].map(|id| connections.is_superseded(id)), [true, true, false]);
         assert_eq!([crossing, first].map(|id| connections.closed(peer, id)), [false, true]);
+    }
+
+    #[test]
+    fn a_message_is_repeated_only_for_a_peer_with_two_processes() {
+        let (peer, other) = (PeerId::random(), PeerId::random());
+        let [first, crossing, unrelated, copy] = [1, 2, 3, 4].map(ConnectionId::new_unchecked);
+
+        let mut connections = Connections::default();
+        for (peer, id) in [(peer, first), (peer, crossing), (other, unrelated), (peer, copy)] {
+            connections.opened(peer, id, Instant::now());
+        }
+        for (id, agent_version) in [(first, "a"), (crossing, "a"), (unrelated, "b")] {
+            connections.identified(id, agent_version);
+        }
+        assert_eq!(connections.copies_for(peer), 1);
+
+        connections.identified(copy, "c");
+        assert_eq!([peer, other].map(|peer| connections.copies_for(peer)), [3, 1]);
+
+        connections.closed(peer, copy);
+        assert_eq!(connections.copies_for(peer), 1);
     }
 }

@@ -63,7 +63,7 @@ use libp2p::{
 };
 use std::{
     collections::{BTreeMap, HashMap},
-    io, mem,
+    io, iter, mem,
     net::TcpListener,
     sync::Arc,
 };
@@ -131,7 +131,7 @@ impl Behaviour {
     ) -> Result<Behaviour, Error> {
         let discovers = !discovery.bootnodes.is_empty();
         let identify = identify::Config::new(names.network.clone(), key.public())
-            .with_agent_version(version.agent_version())
+            .with_agent_version(version.new_agent_version())
             .with_hide_listen_addrs(!discovers || discovery.external_address.is_some())
             .with_cache_size(0);
         Ok(Behaviour {
@@ -340,27 +340,31 @@ impl SwarmLoop {
         };
 
         let Some(bytes) = self.encode(message) else { return };
-        if self.is_surplus(&peer, message) || !self.peers.reserve(&peer, bytes.len()) {
-            tracing::debug!(node = %to, "message not sent: the send queue for this peer is full");
-            return self.metrics.dropped(DropReason::Slow);
-        }
+        let is_surplus = self.is_surplus(&peer, message);
 
-        self.metrics.sent(message.lane(), bytes.len());
-        if matches!(
-            message,
-            Message::Fetch(_) | Message::FetchAuthoritySetChanges(_) | Message::FetchChunks { .. }
-        ) {
-            self.events.expect_response(*to);
-        }
+        for bytes in iter::repeat_n(bytes, self.connections.copies_for(peer)) {
+            if is_surplus || !self.peers.reserve(&peer, bytes.len()) {
+                tracing::debug!(node = %to, "message not sent: the send queue for this peer is full");
+                return self.metrics.dropped(DropReason::Slow);
+            }
 
-        let pending = Pending { peer, bytes: bytes.len(), fetch: None };
-        let request = Ok(Request::Message(self.with_branch(bytes)));
-        let request = self.swarm.behaviour_mut().direct.send_request(&peer, request);
-        self.pending.insert(request, pending);
-        if message.is_for_healing()
-            && let Some(healing) = self.peers.healing(&peer)
-        {
-            healing.push(request);
+            self.metrics.sent(message.lane(), bytes.len());
+            if matches!(
+                message,
+                Message::Fetch(_) | Message::FetchAuthoritySetChanges(_) | Message::FetchChunks { .. }
+            ) {
+                self.events.expect_response(*to);
+            }
+
+            let pending = Pending { peer, bytes: bytes.len(), fetch: None };
+            let request = Ok(Request::Message(self.with_branch(bytes)));
+            let request = self.swarm.behaviour_mut().direct.send_request(&peer, request);
+            self.pending.insert(request, pending);
+            if message.is_for_healing()
+                && let Some(healing) = self.peers.healing(&peer)
+            {
+                healing.push(request);
+            }
         }
     }
 
@@ -572,6 +576,7 @@ impl SwarmLoop {
         match (counted, event) {
             (Err(violation), _) => self.add_violation(peer_id, violation),
             (Ok(()), Received { info, .. }) => {
+                self.connections.identified(event.connection_id(), &info.agent_version);
                 self.reach.add_listener(peer_id);
                 self.on_identified(peer_id, &info.protocol_version);
                 if self.peers.is_welcome(&peer_id) {

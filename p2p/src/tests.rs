@@ -443,6 +443,31 @@ async fn a_direct_message_reaches_its_recipient_only() {
 }
 
 #[tokio::test]
+async fn a_direct_message_reaches_both_nodes_that_have_one_key() {
+    let mut nodes = line(2).await;
+    let mut copy = start(Config { peers: vec![nodes[0].address()], ..config(2) }).await;
+    let [sender, original] = &mut nodes[..] else { panic!("two nodes") };
+
+    // The first messages may reach only one, because the sender cannot tell the two apart until they have greeted it.
+    let (mut at_original, mut at_copy) = (Vec::new(), Vec::new());
+    let mut pace = tokio::time::interval(Duration::from_millis(20));
+    within(async {
+        for n in 0.. {
+            pace.tick().await;
+            sender.tell(Command::Send { to: original.id, message: vote(n) }).await;
+            tokio::select! {
+                (_, message, _) = original.message() => at_original.push(message),
+                (_, message, _) = copy.message() => at_copy.push(message),
+            }
+            if at_original.iter().any(|message| at_copy.contains(message)) {
+                return;
+            }
+        }
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_direct_message_to_nobody_is_counted() {
     let mut nodes = line(2).await;
     let stranger = config(9).key.account();

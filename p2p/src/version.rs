@@ -1,6 +1,7 @@
 //! The release of taonet that a node runs.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use libp2p::PeerId;
 use std::fmt;
 
 /// The major, minor and patch number of a release. A later release compares as greater.
@@ -21,9 +22,10 @@ impl Version {
         numbers.collect::<Option<Vec<u16>>>()?.try_into().ok().map(Version)
     }
 
-    /// The agent version of a node of this release.
-    pub(crate) fn agent_version(self) -> String {
-        format!("taonet/{self}")
+    /// An agent version for a node of this release. It ends with a random word, by which peers can tell two processes
+    /// with one key apart (`connections.rs`).
+    pub(crate) fn new_agent_version(self) -> String {
+        format!("taonet/{self} {}", PeerId::random())
     }
 
     /// The version in a peer's agent version, which every release sends. Words after it are ignored.

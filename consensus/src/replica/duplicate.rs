@@ -11,8 +11,8 @@
 //!    stalled. For a lost node, the rules of `rejoin.rs` must hold as well.
 //! 3. If a foreign precommit was signed after the witnesses had answered, the key runs twice. The node then never votes
 //!    again, and the program that drives it must stop it ([`Replica::duplicate_key`]).
-//! 4. A peer of both nodes takes them for one, and sends its messages to them in turn. The second node may then hardly
-//!    get any blocks, so peers also show it its key's precommit of the block that they have just decided.
+//! 4. The second node may be far behind, so peers also show it its key's precommit of the block that they have just
+//!    decided.
 //! 5. These rules apply only to secret keys. Every node has the development keys, and mines blocks with them.
 //!
 //! `note_own_vote` and `note_received_vote` collect the votes of a height, and `review_signatures` judges them just
@@ -22,7 +22,6 @@ use super::{Replica, signing::SigningState, surroundings::SETTLING_MS};
 use crate::{
     message::{Message, NodeId},
     store::Store,
-    timing::Time,
 };
 use std::collections::BTreeSet;
 use taonet_chain::{Certificate, CommittedBlock, Vote, VoteKind};
@@ -146,11 +145,6 @@ impl<S: Store> Replica<S> {
         if self.began_after_answers(unreached) {
             self.key_watch.duplicate_at = Some(height);
         }
-    }
-
-    /// A watching node stays out of step with its peers. Otherwise all their answers might go to the other node.
-    pub(super) fn pause_until_heartbeat(&self, usual: Time) -> Time {
-        if self.is_watching_key() { usual - usual / 7 } else { usual }
     }
 
     pub(super) fn note_joined(&mut self) {

@@ -60,7 +60,7 @@ impl<S: Store> Replica<S> {
             self.ask_to_recall(peer);
         }
         self.request_blocks();
-        self.wake_at(self.now.saturating_add(self.pause_until_heartbeat(heartbeat)), Timer::Heartbeat);
+        self.wake_at(self.now.saturating_add(heartbeat), Timer::Heartbeat);
     }
 
     pub(super) fn send_statuses(&mut self) {

@@ -170,13 +170,6 @@ fn at_a_heartbeat_an_outdated_node_votes_again_only_if_it_is_a_quorum_by_itself(
 }
 
 #[test]
-fn only_a_node_that_watches_its_key_has_a_faster_heartbeat() {
-    assert_eq!(with_secret_key(Setup::lost()).replica.pause_until_heartbeat(700), 600);
-    assert_eq!(with_secret_key(Setup::voting()).replica.pause_until_heartbeat(700), 700);
-    assert_eq!(Setup::lost().open().replica.pause_until_heartbeat(700), 700);
-}
-
-#[test]
 fn a_peer_is_shown_only_its_own_vote_of_a_block_that_this_node_has_decided() {
     for (is_received, peer, height, is_shown) in
         [(false, 1, 1, true), (false, 1, 2, false), (false, FOLLOWER, 1, false), (true, 1, 1, false)]
