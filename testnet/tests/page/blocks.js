@@ -176,9 +176,12 @@ describe('the Blocks view', () => {
   it('schedules each story to end within a minute', async () => {
     const context = await browser.newContext();
     const viewer = await context.newPage();
+    viewer.setDefaultTimeout(60_000);
+
+    // The clock jumps before the page loads, because a jump makes a request that is under way time out.
     await viewer.clock.install({ time: 0 });
-    await viewer.goto(`${origin}/#blocks?seed=2`);
     await viewer.clock.pauseAt(3_600_000);
+    await viewer.goto(`${origin}/#blocks?seed=2`);
 
     for (const name of STORIES) {
       await viewer.getByRole('link', { name }).press('Enter');
