@@ -54,12 +54,22 @@ pub(crate) fn chain_of(revision: Revision) -> MemoryChain {
     MemoryChain::new(&dev_genesis().with_revision(revision)).expect("the preset builds")
 }
 
-/// The dev genesis under the newest runtime and revision.
+/// The dev genesis under the newest runtime, whose rules the code implements.
+pub(crate) fn newest_genesis() -> Genesis {
+    dev_genesis().with_runtime(Runtime::NEWEST)
+}
+
+/// A dev chain under the newest runtime, at block 0.
+pub(crate) fn newest_chain() -> MemoryChain {
+    MemoryChain::new(&newest_genesis()).expect("the preset builds")
+}
+
+/// The dev genesis under the runtime and the revision of a new network.
 pub(crate) fn latest_genesis() -> Genesis {
     dev_genesis().with_runtime(Runtime::LATEST)
 }
 
-/// A dev chain under the newest runtime, at block 0.
+/// A dev chain under the runtime of a new network, at block 0.
 pub(crate) fn latest_chain() -> MemoryChain {
     MemoryChain::new(&latest_genesis()).expect("the preset builds")
 }

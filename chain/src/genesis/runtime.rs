@@ -29,7 +29,7 @@ use crate::{
         issuance, params, subnets,
     },
     old_rules,
-    params::{Param, ParamId, names, runtimes::Runtime},
+    params::{Param, ParamId, names, revisions::Revision, runtimes::Runtime},
     state::Overlay,
 };
 use serde::de::DeserializeOwned;
@@ -127,6 +127,12 @@ impl Genesis {
         if self.params.contains_key(RUNTIME) {
             let remedy = "Call `Genesis::with_runtime` instead.";
             return Err(GenesisError::new(format!("params.{RUNTIME}"), "the runtime is a field", remedy));
+        }
+        if !runtime.runs_under(self.revision()) {
+            let sentence = format!("revision {} does not have runtime {}", self.revision(), runtime.number);
+            let remedy =
+                format!("Set revision = {} at the top of the file, or an older runtime.", Revision::LATEST);
+            return Err(GenesisError::new(RUNTIME, sentence, remedy));
         }
         if self.source.gate_bar.is_set() && !runtime.emission_gate {
             return lacking("params", GATE_BAR);

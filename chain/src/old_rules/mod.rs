@@ -1,22 +1,30 @@
-//! The behavior of networks with old revisions of the rules. A reader of today's rules can skip this folder.
+//! The behavior of networks with old revisions or runtimes. A reader of today's rules can skip this folder.
 //!
-//! Stored blocks must give their old results, even where a rule was wrong. So when a rule is corrected, its old form
-//! moves here, and the rule itself shows only what holds today. [`revisions`](crate::params::revisions) lists the
-//! corrections.
+//! Stored blocks must give their old results, even where a rule was wrong. So when taonet corrects a rule, or subtensor
+//! changes one, its old form moves here, and the rule itself shows only what holds today.
+//! [`revisions`](crate::params::revisions) lists the corrections, and [`changes`](crate::params::changes) the changes.
 //!
 //! Rules:
-//! 1. Today's code calls into this folder with a single line. On a network with the correction, that call has no
+//! 1. Today's code calls into this folder with a single line. On a network with today's rule, that call has no
 //!    effect: it returns `None`, `false` or `Ok(())`.
 //! 2. The old behavior must never change, even where it is a copy of code that has changed since.
-//! 3. These files use the ledger, and nothing above it. The files that the ledger itself calls use only the revision.
+//! 3. These files use the ledger, and nothing above it. The files that the ledger itself calls use only the revision
+//!    and the runtime.
 
 /// Declares the old rules that are a simple yes or no. A row `name until Correction` becomes a function of the state,
-/// which returns true on a network that lacks the correction.
+/// which returns true on a network that lacks the correction. A row `name before Change` does the same for a change.
+/// One use of the macro has rows of only one kind.
 macro_rules! flags {
     ($($(#[$doc:meta])* $name:ident until $correction:ident;)*) => {$(
         $(#[$doc])*
         pub(crate) fn $name(state: &dyn StateRead) -> bool {
             lacks(state, Correction::$correction)
+        }
+    )*};
+    ($($(#[$doc:meta])* $name:ident before $change:ident;)*) => {$(
+        $(#[$doc])*
+        pub(crate) fn $name(state: &dyn StateRead) -> bool {
+            super::predates(state, crate::params::changes::Change::$change)
         }
     )*};
 }
@@ -32,9 +40,19 @@ pub(crate) mod staking;
 pub(crate) mod subnet_calls;
 pub(crate) mod weights;
 
-use crate::{ledger::params::is_corrected, params::revisions::Correction, state::StateRead};
+use crate::{
+    ledger::{added_params, params::is_corrected},
+    params::{changes::Change, revisions::Correction},
+    state::StateRead,
+};
 
 /// Whether the network's revision is older than a correction.
 fn lacks(state: &dyn StateRead, correction: Correction) -> bool {
     !is_corrected(state, correction)
+}
+
+/// Whether the network's runtime is older than a change.
+fn predates(state: &dyn StateRead, change: Change) -> bool {
+    // A contract pays for reading the runtime, but not the revision. So the gas of older revisions stays as it was.
+    lacks(state, Correction::Runtime608) || !added_params::runtime(state).has_change(change)
 }

@@ -79,6 +79,7 @@ corrections! {
     3 DefaultSplitRounding
         "Under runtime 495, epochs with the default emission split round each amount down, as under runtime 425.";
     4 SeededDraws "Simulated validators draw their questions from the seed and the height, not from a block's hash.";
+    5 Runtime608 "A network can follow runtime 608, whose parameters `set_param` knows.";
 }
 
 impl ParamId {
@@ -116,6 +117,11 @@ impl Runtime {
         };
 
         revision.has(correction) && self.rules.contains(&rule)
+    }
+
+    /// Whether a network of this revision can follow this runtime.
+    pub const fn runs_under(&self, revision: Revision) -> bool {
+        self.number < 608 || revision.has(Correction::Runtime608)
     }
 }
 

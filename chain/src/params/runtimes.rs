@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. The genesis names a runtime by subtensor's number for it. If it names none, the network has the first one.
 //! 2. Each runtime is an entry of [`Runtime::ALL`]. An entry never changes, because stored blocks are executed again.
-//! 3. Code tests the flag of a feature, and never compares numbers. So adding a runtime touches only what is new in it.
+//! 3. The flags tell 425 from 495. Later runtimes add no flag: their rules are [`changes`](super::changes), and what
+//!    those replace is in `old_rules`. No other code compares numbers.
 //!
 //! Code gets a network's runtime from `added_params::runtime`. The state holds only its number, as the parameter
 //! `runtime`, whose range in `table.rs` must include every entry. A new `RuntimeRule` needs its correction in
@@ -146,7 +147,7 @@ const R425: Runtime = Runtime {
 
 const R495: Runtime = Runtime {
     number: 495,
-    // The notes of the releases 496 to 498 name no new call, migration or parameter.
+    // The releases 496 to 498 change no amount of an epoch.
     last_alike: 498,
     month: "November 2026",
     // Mainnet's settings at block 9,579,058.
@@ -212,22 +213,35 @@ const R495: Runtime = Runtime {
     newer_storage: true,
 };
 
+/// Its new rules are the rows of `changes.rs`.
+const R608: Runtime = Runtime {
+    number: 608,
+    last_alike: 608,
+    month: "January 2027",
+    recycled_fees: false,
+    childkey_take_to_owner: false,
+    ..R495
+};
+
 impl Runtime {
     /// All runtimes, from the oldest to the newest.
-    pub const ALL: &[Runtime] = &[R425, R495];
+    pub const ALL: &[Runtime] = &[R425, R495, R608];
 
     /// The runtime of a genesis that names none.
     pub const FIRST: &Runtime = &Runtime::ALL[0];
 
-    /// The newest runtime.
-    pub const LATEST: &Runtime = &Runtime::ALL[Runtime::ALL.len() - 1];
+    /// The runtime of a new network, which `latest` also names.
+    pub const LATEST: &Runtime = &R495;
+
+    /// The newest runtime, whose rules the code implements.
+    pub const NEWEST: &Runtime = &Runtime::ALL[Runtime::ALL.len() - 1];
 
     /// The runtime with exactly this number.
     pub(crate) fn by_number(number: u16) -> Option<&'static Runtime> {
         Runtime::ALL.iter().find(|runtime| runtime.number == number)
     }
 
-    /// The runtime with this number, or the newest one for `latest`.
+    /// The runtime with this number, or that of a new network for `latest`.
     ///
     /// # Errors
     /// A sentence that lists the runtimes.

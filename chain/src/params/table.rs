@@ -445,7 +445,7 @@ params! {
         "The chain id for Ethereum transactions; 0 uses the id from the genesis.";
     1_081 evm_whitelist_disabled bool = true, 1..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether anyone can deploy contracts; always on.";
-    1_082 runtime u16 = 425, 425..=495 Count Network Fixed, Open Free, ValueNotInBounds
+    1_082 runtime u16 = 425, 425..=608 Count Network Fixed, Open Free, ValueNotInBounds
         "The version of Bittensor's rules that this network follows.";
     1_083 all_precompiles bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether contracts under runtime 425 can call all precompile functions, instead of only 88.";

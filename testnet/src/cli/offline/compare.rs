@@ -105,7 +105,7 @@ impl Compare {
 
     /// The runtime and the parameters of each of the two runs. `own` is the runtime of the scenario or the fork.
     fn variants(&self, own: &'static Runtime) -> Result<[Variant; 2], CliError> {
-        let before_latest = Runtime::ALL.iter().nth_back(1).unwrap_or(Runtime::FIRST);
+        let before_latest = Runtime::up_to(u32::from(Runtime::LATEST.number) - 1);
         // The second value says that there is no `--set`. Parameters are changed only in the second run.
         let (before, after) = match (self.runtime.as_slice(), self.set.is_empty()) {
             ([], true) => (before_latest, Runtime::LATEST),

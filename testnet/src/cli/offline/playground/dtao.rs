@@ -55,7 +55,9 @@ pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
     let sell = Alpha::whole(inputs.number("sell", 0, 0..=MAX_SELL)?);
     let genesis = genesis(inputs)?;
 
-    let runs = Runtime::ALL.iter().map(|runtime| run(&genesis.clone().with_runtime(runtime), buy, sell));
+    let runs = [Runtime::FIRST, Runtime::LATEST]
+        .into_iter()
+        .map(|runtime| run(&genesis.clone().with_runtime(runtime), buy, sell));
     let runtimes = runs.collect::<Result<Vec<_>, _>>()?;
 
     let pool = Pool::new(genesis.subnets[0].tao, genesis.subnets[0].alpha);

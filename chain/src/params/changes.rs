@@ -1,0 +1,59 @@
+//! The rules that subtensor has changed since runtime 495. The code implements the newest runtime, so each change names
+//! something that older runtimes do differently.
+//!
+//! Rules:
+//! 1. A change is a row of the table below, with the first [runtime](super::runtimes) that has it. A released runtime
+//!    never gains or loses a row, because stored blocks are executed again.
+//! 2. Today's rules never test for a change themselves. The behavior before it is in `old_rules`, which tests for it by
+//!    name.
+//! 3. A row also covers what taonet has wrong under the older runtimes, which are no longer corrected.
+
+use super::runtimes::Runtime;
+
+/// Generates [`Change`] from rows of the form `first_runtime Name "what the new rule does";`.
+macro_rules! changes {
+    ($($runtime:literal $name:ident $text:literal;)*) => {
+        /// A rule that older runtimes do not have.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum Change {
+            $(#[doc = $text] $name),*
+        }
+
+        impl Change {
+            /// The number of the first runtime that has this rule.
+            const fn first_runtime(self) -> u16 {
+                match self {
+                    $(Change::$name => $runtime),*
+                }
+            }
+        }
+    };
+}
+
+changes! {
+    // The TAO of a block, and pools.
+    608 SharesByPool "A subnet's share of the TAO depends on its pool, and not on how much its miners' rewards burn.";
+
+    // The alpha of a block, and epochs.
+    608 ExactAlpha "A block's alpha is divided by largest remainder, so that no unit is lost.";
+
+    // Stake, locks, children and baskets.
+    608 PromptChildren "`set_children` has no rate limit, and takes effect after at most one tempo.";
+
+    // Weights, registration and subnets.
+    608 FreeSplits "A split may burn or recycle any share, and give miners nothing.";
+
+    // Keys and proxies.
+    608 ImmediateColdkeySwaps "A coldkey swaps itself at once, without an announcement.";
+
+    // What clients see.
+    608 Interface608 "Clients get the calls, events, errors and storage of runtime 608.";
+}
+
+impl Runtime {
+    /// Whether this runtime has a changed rule.
+    pub const fn has_change(&self, change: Change) -> bool {
+        change.first_runtime() <= self.number
+    }
+}
