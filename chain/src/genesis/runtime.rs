@@ -29,7 +29,7 @@ use crate::{
         issuance, params, subnets,
     },
     old_rules,
-    params::{Param, ParamId, names, revisions::Revision, runtimes::Runtime},
+    params::{Param, ParamId, names, runtimes::Runtime},
     state::Overlay,
 };
 use serde::de::DeserializeOwned;
@@ -130,8 +130,7 @@ impl Genesis {
         }
         if !runtime.runs_under(self.revision()) {
             let sentence = format!("revision {} does not have runtime {}", self.revision(), runtime.number);
-            let remedy =
-                format!("Set revision = {} at the top of the file, or an older runtime.", Revision::LATEST);
+            let remedy = "Set a newer revision at the top of the file, or an older runtime.";
             return Err(GenesisError::new(RUNTIME, sentence, remedy));
         }
         if self.source.gate_bar.is_set() && !runtime.emission_gate {
