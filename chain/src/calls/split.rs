@@ -1,4 +1,4 @@
-//! The calls with which an owner divides a subnet's alpha, in runtime 495 (emission.md section 6.2).
+//! The calls with which an owner divides a subnet's alpha (emission.md section 6.2).
 //!
 //! Rules:
 //! 1. The five parts of a split have *slots*: 0 burn, 1 recycle, 2 owner, 3 validator, 4 miner. One call changes the
@@ -14,7 +14,7 @@ use crate::{
     ledger::{added_params::Place, emission},
     params::Rate,
 };
-use taonet_subnets::emission::split::{Split, SplitError};
+use taonet_subnets::emission::split::Split;
 
 /// Changes the slots `uids` of a split to `values`.
 pub(super) fn change(
@@ -69,20 +69,7 @@ fn authorize(state: &mut Overlay<'_>, now: u64, origin: Origin<'_>, netuid: u16)
 /// Checks the five parts against the limits of a split, and stores them.
 fn store(state: &mut Overlay<'_>, netuid: u16, parts: [u64; 5]) -> CallResult {
     let split = Split::from_parts(parts);
-    split.check(emission::root_baseline(state, netuid))?;
+    emission::check_split(state, &split, emission::root_baseline(state, netuid))?;
     ensure(emission::set_split(state, Place::Subnet(netuid), &split), CallError::ValueNotInBounds)?;
     Ok(vec![Event::SubnetEmissionWeightsSet { netuid, weights: parts.to_vec() }])
-}
-
-impl From<SplitError> for CallError {
-    fn from(error: SplitError) -> CallError {
-        match error {
-            SplitError::TooMuchDestroyed => CallError::BurnRecycleEmissionAboveMaximum,
-            SplitError::TooMuchForOwner => CallError::OwnerEmissionAboveMaximum,
-            SplitError::TooMuchForValidators => CallError::ValidatorEmissionAboveMaximum,
-            SplitError::TooLittleForMiners => CallError::MinerEmissionBelowMinimum,
-            SplitError::NotWhole => CallError::EmissionWeightsDoNotSumToOne,
-            SplitError::TooLittleForValidators => CallError::ValidatorEmissionTooLowToPreserveRoot,
-        }
-    }
 }

@@ -25,6 +25,7 @@ mod runtime_495;
 pub(crate) mod single_calls;
 mod stake;
 mod stake_moves;
+mod subnets_608;
 mod weights;
 
 pub(crate) use crate::{

@@ -175,6 +175,10 @@ impl Genesis {
         if has_splits && !names_split(&self.new_subnet) {
             let is_enabled = params::new_subnet(state).owner_cut_enabled;
             convert_cut(state, Place::NewSubnet, is_enabled)?;
+        } else if has_splits && !old_rules::splits::leaves_new_subnets_unchecked(state) {
+            let split = emission::stored_split(&added_params::new_subnet(state));
+            emission::check_split(state, &split, U96F32::ZERO)
+                .map_err(|error| refused("new_subnet", error))?;
         }
 
         for (index, subnet) in self.subnets.iter().enumerate() {
@@ -191,9 +195,12 @@ impl Genesis {
             // A split that the file names is checked. Otherwise it is derived from the owner's cut.
             if names_split(&subnet.params) || names_split(&self.new_subnet) {
                 let split = emission::split(state, netuid);
-                let checked =
-                    if subnet.history.is_some() { split.check_copy() } else { split.check(U96F32::ZERO) };
-                checked.map_err(|error| refused(&field, error.into()))?;
+                let checked = if subnet.history.is_some() {
+                    emission::check_copied_split(self.runtime(), &split)
+                } else {
+                    emission::check_split(state, &split, U96F32::ZERO)
+                };
+                checked.map_err(|error| refused(&field, error))?;
             } else if has_splits {
                 convert_cut(state, Place::Subnet(netuid), values.owner_cut_enabled)?;
             }

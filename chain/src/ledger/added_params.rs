@@ -52,6 +52,16 @@ pub fn subnet(state: &dyn StateRead, netuid: u16) -> AddedSubnetParams {
     values
 }
 
+/// The added parameters with which new subnets start.
+pub(crate) fn new_subnet(state: &dyn StateRead) -> AddedSubnetParams {
+    let mut values = AddedSubnetParams::DEFAULT;
+    for (id, value) in ADDED_NEW_SUBNET.iter(state) {
+        // Only values that fit are stored.
+        let _ = values.set(id, value);
+    }
+    values
+}
+
 /// The added parameters of the network.
 pub fn network(state: &dyn StateRead) -> AddedNetworkParams {
     let mut values = AddedNetworkParams::DEFAULT;

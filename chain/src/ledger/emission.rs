@@ -18,8 +18,9 @@ use super::{
     subnets::{self, Pending, ROOT},
 };
 use crate::{
+    error::CallError,
     old_rules,
-    params::ParamId,
+    params::{AddedSubnetParams, ParamId, runtimes::Runtime},
     state::{Overlay, StateRead, table::tables},
 };
 use std::collections::BTreeMap;
@@ -28,7 +29,7 @@ use taonet_subnets::{
     emission::{
         gate::Gate,
         root_proportion,
-        split::{self, Split, WHOLE},
+        split::{self, Split, SplitError, WHOLE},
         tao_weight,
     },
     fixed::{U64F64, U96F32},
@@ -80,7 +81,11 @@ pub fn split(state: &dyn StateRead, netuid: u16) -> Split {
         return split_of_cut(state, params::subnet(state, netuid).owner_cut_enabled);
     }
 
-    let values = added_params::subnet(state, netuid);
+    stored_split(&added_params::subnet(state, netuid))
+}
+
+/// The split that these parameters store.
+pub(crate) fn stored_split(values: &AddedSubnetParams) -> Split {
     let burn = values.split_burn;
     let recycle = values.split_recycle;
     let owner = values.split_owner;
@@ -111,6 +116,36 @@ pub fn rounding(state: &dyn StateRead, netuid: u16, pending: &Pending) -> Roundi
 /// The split that equals the parameter `subnet_owner_cut`, if that cut is enabled.
 pub(crate) fn split_of_cut(state: &dyn StateRead, is_enabled: bool) -> Split {
     Split::with_owner_cut(if is_enabled { params::network(state).subnet_owner_cut } else { 0 })
+}
+
+/// Checks the limits within which an owner chooses a split.
+pub(crate) fn check_split(
+    state: &dyn StateRead,
+    split: &Split,
+    root_baseline: U96F32,
+) -> Result<(), CallError> {
+    old_rules::splits::check(state, split)?;
+    Ok(split.check(root_baseline)?)
+}
+
+/// Checks the limits of a split that is copied from another network.
+///
+/// # Errors
+/// The first limit that the split breaks.
+pub fn check_copied_split(runtime: &Runtime, split: &Split) -> Result<(), CallError> {
+    old_rules::splits::check_copy(runtime, split)?;
+    Ok(split.check(U96F32::ZERO)?)
+}
+
+impl From<SplitError> for CallError {
+    fn from(error: SplitError) -> CallError {
+        match error {
+            SplitError::TooMuchForOwner => CallError::OwnerEmissionAboveMaximum,
+            SplitError::TooMuchForValidators => CallError::ValidatorEmissionAboveMaximum,
+            SplitError::NotWhole => CallError::EmissionWeightsDoNotSumToOne,
+            SplitError::TooLittleForValidators => CallError::ValidatorEmissionTooLowToPreserveRoot,
+        }
+    }
 }
 
 /// Stores a split. Returns false if a part is outside the range of its parameter.

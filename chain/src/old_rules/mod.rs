@@ -36,6 +36,7 @@ pub(crate) mod hotkey_swaps;
 pub(crate) mod precompiles;
 pub(crate) mod setters;
 pub(crate) mod settings;
+pub(crate) mod splits;
 pub(crate) mod staking;
 pub(crate) mod subnet_calls;
 pub(crate) mod weights;

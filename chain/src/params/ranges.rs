@@ -3,7 +3,7 @@
 use super::{Param, ParamId, names};
 
 /// The parameters whose range only limits the calls that set them. The rules work with every value of their type.
-pub const UNBOUNDED: [ParamId; 13] = [
+pub const UNBOUNDED: [ParamId; 12] = [
     ParamId::activity_cutoff,
     ParamId::activity_cutoff_factor,
     ParamId::alpha_high,
@@ -16,7 +16,6 @@ pub const UNBOUNDED: [ParamId; 13] = [
     ParamId::min_allowed_uids,
     ParamId::min_burn,
     ParamId::reveal_period,
-    ParamId::split_burn,
 ];
 
 /// The parameter and its value, if the parameter is one of [`UNBOUNDED`] and the value is outside its range.

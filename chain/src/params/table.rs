@@ -410,9 +410,9 @@ params! {
     57 voting_power_ema_alpha u64 = 3_570_000_000_000_000, 0..=1_000_000_000_000_000_000 Count Subnet Root, Open Free,
         InvalidVotingPowerEmaAlpha as "VotingPowerEmaAlpha"
         "The smoothing factor per epoch for voting power, a moving average of stake; 10^18 disables smoothing.";
-    60 split_burn u64 = 0, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
+    60 split_burn u64 = 0, 0..=U64_MAX Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
         if owner_split "The share of alpha emission that is burned. Set it with `taonet subnets set-split`.";
-    61 split_recycle u64 = 0, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
+    61 split_recycle u64 = 0, 0..=U64_MAX Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
         if owner_split "The share of alpha emission that is recycled. Set it with `taonet subnets set-split`.";
     62 split_owner u64 = 3_320_329_489_486_196_244, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free,
         ValueNotInBounds if owner_split

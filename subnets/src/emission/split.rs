@@ -43,14 +43,10 @@ pub struct Split {
 /// The limit that a split breaks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SplitError {
-    /// More than 33 % is burned or recycled.
-    TooMuchDestroyed,
     /// The owner gets more than 33 %.
     TooMuchForOwner,
     /// Validators get more than 50 %.
     TooMuchForValidators,
-    /// Miners get less than 33 %.
-    TooLittleForMiners,
     /// The parts do not add up to [`WHOLE`].
     NotWhole,
     /// Root's stakers would get all of the validators' part.
@@ -94,24 +90,9 @@ impl Split {
     /// # Errors
     /// The first limit that the split breaks.
     pub fn check(&self, root_baseline: U96F32) -> Result<(), SplitError> {
-        self.check_destroying(self.burn.saturating_add(self.recycle), root_baseline)
-    }
-
-    /// Checks the limits of a split that is copied from another network. It may burn any part, because it also burns
-    /// the parts that have no slot here.
-    pub fn check_copy(&self) -> Result<(), SplitError> {
-        self.check_destroying(self.recycle, U96F32::ZERO)
-    }
-
-    /// Checks the limits. `destroyed` is the part that counts against the limit on burning and recycling.
-    fn check_destroying(&self, destroyed: u64, root_baseline: U96F32) -> Result<(), SplitError> {
-        let third = part_of_whole(33, 100);
-        let half = part_of_whole(50, 100);
         let limits = [
-            (destroyed <= third, SplitError::TooMuchDestroyed),
-            (self.owner <= third, SplitError::TooMuchForOwner),
-            (self.validator <= half, SplitError::TooMuchForValidators),
-            (self.miner >= third, SplitError::TooLittleForMiners),
+            (self.owner <= part_of_whole(33, 100), SplitError::TooMuchForOwner),
+            (self.validator <= part_of_whole(50, 100), SplitError::TooMuchForValidators),
             (self.parts().map(u128::from).iter().sum::<u128>() == WHOLE.into(), SplitError::NotWhole),
             (self.validator > as_part(root_baseline), SplitError::TooLittleForValidators),
         ];
@@ -233,17 +214,14 @@ mod tests {
             |burn, recycle| Split { burn, recycle, miner: WHOLE - burn - recycle - 1, ..split(0, 1) };
         let usual = split(percent(10), percent(45));
         let table = [
-            (destroying(percent(33) - 5, 5), Ok(())),
-            (destroying(percent(33) - 5, 6), Err(TooMuchDestroyed)),
-            (Split { burn: WHOLE, recycle: WHOLE, ..usual }, Err(TooMuchDestroyed)),
-            (Split { burn: WHOLE, recycle: 1, ..usual }, Err(TooMuchDestroyed)),
+            (destroying(WHOLE - 1, 0), Ok(())),
+            (destroying(0, WHOLE - 1), Ok(())),
+            (Split { burn: WHOLE, recycle: WHOLE, ..usual }, Err(NotWhole)),
             (split(percent(33), percent(34)), Ok(())),
             (split(percent(33) + 1, percent(34)), Err(TooMuchForOwner)),
             (split(0, percent(50)), Ok(())),
             (split(0, percent(50) + 1), Err(TooMuchForValidators)),
-            (split(percent(33), WHOLE - 2 * percent(33)), Ok(())),
-            (split(percent(33), WHOLE - 2 * percent(33) + 1), Err(TooLittleForMiners)),
-            (split(percent(33), percent(34) + percent(1)), Err(TooLittleForMiners)),
+            (split(percent(33), percent(50)), Ok(())),
             (Split { miner: usual.miner - 1, ..usual }, Err(NotWhole)),
             (Split { miner: usual.miner + 1, ..usual }, Err(NotWhole)),
             (split(0, 0), Err(TooLittleForValidators)),
@@ -309,14 +287,5 @@ mod tests {
             prop_assert_eq!(amounts.iter().sum::<u64>(), expected);
             prop_assert!(shares.iter().zip(amounts).all(|(share, amount)| *share > 0 || amount == 0));
         }
-    }
-
-    #[test]
-    fn a_copy_may_burn_any_part_but_recycles_at_most_33_percent() {
-        let copy =
-            |recycle| Split::from_parts([WHOLE - percent(33) - 1 - recycle, recycle, 0, 1, percent(33)]);
-        assert_eq!(copy(0).check_copy(), Ok(()));
-        assert_eq!(copy(percent(33)).check_copy(), Ok(()));
-        assert_eq!(copy(percent(33) + 1).check_copy(), Err(TooMuchDestroyed));
     }
 }

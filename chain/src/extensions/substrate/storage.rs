@@ -84,7 +84,7 @@ fn write_split(state: &mut Overlay<'_>, netuid: u16, parts: [u64; 5]) -> CallRes
     ensure(netuid != ROOT && subnets::exists(state, netuid), CallError::SubnetDoesNotExist)?;
 
     let split = Split::from_parts(parts);
-    split.check(U96F32::ZERO)?;
+    emission::check_split(state, &split, U96F32::ZERO)?;
     ensure(emission::set_split(state, Place::Subnet(netuid), &split), CallError::ValueNotInBounds)?;
     Ok(vec![Event::SubnetEmissionWeightsSet { netuid, weights: parts.to_vec() }])
 }

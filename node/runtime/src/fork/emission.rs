@@ -4,6 +4,7 @@
 use super::{effect::Effect, params::texts, source::Source};
 use taonet_chain::{
     genesis::{GenesisSubnet, Spelled},
+    ledger::emission::check_copied_split,
     params::{AddedSubnetParams, ParamId},
 };
 use taonet_subnets::{
@@ -46,7 +47,8 @@ fn add_split(source: &Source, subnet: &mut GenesisSubnet) {
     // The miners get whatever the other parts leave.
     let miners_part = [burn, recycle, owner, validator].into_iter().fold(WHOLE, u64::saturating_sub);
 
-    if Split::from_parts([burn, recycle, owner, validator, miners_part]).check_copy().is_err() {
+    let split = Split::from_parts([burn, recycle, owner, validator, miners_part]);
+    if check_copied_split(source.runtime(), &split).is_err() {
         let clause = "its emission split is outside the allowed limits; the fork uses the default";
         return source.note_on(subnet.netuid, Effect::Rewards, clause);
     }

@@ -168,6 +168,9 @@ impl FailedCall<'_> {
             (CallDisabled, Call::SetParam { param, .. } | Call::DevSetParam { param, .. }) => {
                 self.why_fixed(*param)
             }
+            (EmissionWeightsDoNotSumToOne, _) => {
+                "Keep the parts within 100 % together. `taonet subnets split` shows the present ones.".into()
+            }
             (CanNotSetRootNetworkWeights, _) => super::ROOT_WEIGHTS_RETIRED.into(),
             (Deprecated, Call::SetParam { netuid, .. } | Call::DevSetParam { netuid, .. }) => {
                 let subnet = netuid.map_or_else(|| "SUBNET".to_owned(), |netuid| netuid.to_string());

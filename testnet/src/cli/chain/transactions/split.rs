@@ -37,7 +37,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
 pub(super) struct SetSplit {
     #[command(flatten)]
     subnet: Subnet,
-    /// The share to burn, such as 5%; this plus --recycle must not exceed 33% [default: no change]
+    /// The share to burn, such as 5%; under runtime 495, at most 33% together with --recycle [default: no change]
     #[arg(long, value_name = "PERCENT", value_parser = part)]
     burn: Option<u64>,
     /// The share to recycle, so that it can be emitted again [default: no change]
