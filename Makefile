@@ -5,6 +5,7 @@
 #                                localnet sdk contracts hosts
 #                    others      install image cluster arm neuron ethereum compare-sdk
 #                    long ones   scenarios storm storm-operators fuzz soak mutations
+#                  SUITE=lockstep RUNTIME=FILE compares taonet with subtensor's compiled runtime, for SEEDS=0..20
 # make check       only check that the code compiles; ARGS=--all-targets includes the tests
 # make dev-build   the program of make up, but after an edit it compiles only what has changed
 # make dev-test    likewise for tests: ARGS=WORD runs the integration tests with that word in their name,
@@ -25,7 +26,7 @@ CARGO := cargo
 INCREMENTAL := --config .cargo/incremental.toml --locked
 ARGS ?=
 
-.PHONY: up test check dev-build dev-test bench lint fmt setup debug build wheel image book figures help localnet-files
+.PHONY: up test check dev-build dev-test bench lint fmt setup debug build wheel image book figures help localnet-files lockstep-runtime
 
 up: debug
 	@$(TARGET)/debug/taonet up $(or $(ARGS),--preset demo)
@@ -44,11 +45,17 @@ bench-%:
 test-main test-exhaustive test-alone test-widths test-last-release: setup-tests
 test-install test-ethereum test-storm-operators test-fuzz test-soak bench-contracts bench-instructions: setup
 test-page test-sdk test-contracts test-hosts test-cluster test-neuron test-compare-sdk test-scenarios bench-page: debug
+test-lockstep: lockstep-runtime debug
 test-last-release test-python test-lessons test-launch test-unpinned test-model: wheel
 bench-main bench-instant bench-python bench-existing bench-audit bench-history: wheel
 test-storm bench-load: build
 test-localnet: localnet-files
 test-image: image
+
+# This is checked before anything compiles.
+lockstep-runtime:
+	@test -f "$$RUNTIME" || { echo "error: RUNTIME=$$RUNTIME is no file; it must name subtensor's compiled runtime" >&2; \
+	  echo "try:   docs/contributing/testing.md says how to read it from a node" >&2; exit 2; }
 
 lint-rust: setup
 	@$(CARGO) fmt --all --check

@@ -64,6 +64,13 @@ npm_locked() {
     npm_in "$prefix" ci "$@"
 }
 
+# Installs the packages of the suite `lockstep`, once for this user. An ES module finds them only through a link.
+lockstep_packages() {
+    lockstep=testnet/tests/lockstep
+    once "$caches/lockstep" "$(cksum < $lockstep/package-lock.json)" npm_locked "$caches/lockstep" $lockstep
+    [ -d $lockstep/node_modules ] || ln -sfn "$caches/lockstep/node_modules" $lockstep/node_modules
+}
+
 # Installs the wheel of `make wheel` into the Python environment $1, which then comes first on the PATH.
 use_wheel() {
     pip_install "$1" --force-reinstall "${CARGO_TARGET_DIR:-target}"/dist/taonet-*.whl

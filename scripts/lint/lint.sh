@@ -1,5 +1,6 @@
 #!/bin/sh
-# Checks Python with ruff, Python source (not its tests) with mypy, and JavaScript with ESLint.
+# Checks Python with ruff, Python source (not its tests) with mypy, and JavaScript with ESLint. In the suite `lockstep`,
+# it also checks the types, and that the specification shows its table of exceptions.
 #
 # The files of version 0.1.0 are exempt: scripts/lint/exempt.txt lists them. The tools are installed from PyPI and npm,
 # once for this user.
@@ -39,5 +40,8 @@ done
 # shellcheck disable=SC2086 # a list of files
 [ -z "$javascript" ] || NODE_PATH="$cache/node_modules" "$cache/node_modules/.bin/eslint" --max-warnings 0 \
     --config scripts/lint/eslint.config.js $javascript || failed=eslint
+lockstep_packages
+testnet/tests/lockstep/node_modules/.bin/tsc --project testnet/tests/lockstep || failed=tsc
+node testnet/tests/lockstep/page.js --check || failed=page
 [ -z "$failed" ] || die "some files have findings" "correct the lines above"
 say "passed: Python files $(echo "$python" | wc -w), JavaScript files $(echo "$javascript" | wc -w)"

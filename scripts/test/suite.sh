@@ -57,6 +57,7 @@ install | arm) within 120 sh "scripts/test/$suite.sh" "$@" ;;
 localnet)
     # shellcheck disable=SC2046 # root needs no word
     within 15 $([ "$(id -u)" = 0 ] || echo sudo) timeout 600 python3 -B scripts/test/test_image.py "$target/dist/image" ;;
+lockstep) within 720 sh scripts/test/lockstep.sh "$@" ;;
 compare-sdk) within 15 sh scripts/test/sdk.sh compare "$@" ;;
 ethereum) cargo_test --test ethereum -- "$(cd "${FIXTURES:?name the folder GeneralStateTests}" && pwd)" ;;
 neuron)

@@ -1,0 +1,35 @@
+// Writes the table of exceptions into the specification. With `--check`, it only fails if that would change the page.
+
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { EXCEPTIONS } from "./src/exceptions.js";
+import { exitWith } from "./src/exit.js";
+
+/** @import { Exception } from "./src/exceptions.js" */
+
+const PAGE = "docs/spec/compared.md";
+const TABLE = /(?<=<!-- exceptions -->\n).*(?=<!-- end of exceptions -->)/s;
+
+/** @param {Exception} exception */
+function rowOf({ items, reason, isExcluded, accepts }) {
+  const kind = isExcluded ? "excluded" : accepts ? "accepted" : "adjusted";
+  const cells = [reason, kind, `\`${items.source}\``].map((cell) => cell.replaceAll("|", "\\|"));
+  return `| ${cells.join(" | ")} |\n`;
+}
+
+await exitWith(async () => {
+  const { values } = parseArgs({ options: { check: { type: "boolean" } } });
+  const file = join(import.meta.dirname, "../../..", PAGE);
+  const page = readFileSync(file, "utf8");
+  if (!TABLE.test(page)) throw new Error(`${PAGE} has lost the comments around its table of exceptions`);
+
+  const current = page.replace(
+    TABLE,
+    () => `| exception | kind | items |\n|---|---|---|\n${EXCEPTIONS.map(rowOf).join("")}`,
+  );
+  if (current === page) return 0;
+  if (values.check) throw new Error(`${PAGE} is out of date; run node testnet/tests/lockstep/page.js`);
+  writeFileSync(file, current);
+  return 0;
+});
