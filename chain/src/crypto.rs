@@ -328,7 +328,12 @@ impl WalletKey {
 
     /// Signs `bytes` in `domain`. As with ed25519, the nonce is a hash of the secret and the message.
     pub fn sign(&self, domain: Domain, bytes: &[u8]) -> Signature {
-        let message = schnorrkel::signing_context(SR25519_CONTEXT).bytes(&Hash::of(domain, bytes).0);
+        self.sign_raw(&Hash::of(domain, bytes).0)
+    }
+
+    /// Signs `bytes` as they are, as a wallet signs an extrinsic.
+    pub fn sign_raw(&self, bytes: &[u8]) -> Signature {
+        let message = schnorrkel::signing_context(SR25519_CONTEXT).bytes(bytes);
         Signature(self.0.sign(schnorrkel::context::attach_rng(message, NoEntropy)).to_bytes())
     }
 }
