@@ -3,6 +3,7 @@
 mod cli;
 mod docs;
 mod faults;
+mod lockstep;
 mod network;
 mod releases;
 mod sharing;

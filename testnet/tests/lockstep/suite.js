@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { parseArgs } from "node:util";
 import { exitWith } from "./src/exit.js";
+import { Executor } from "./src/real/executor.js";
 import { asText, totalsAsText } from "./src/report.js";
 import { SUBJECTS } from "./src/subjects/index.js";
 
@@ -132,6 +133,8 @@ await exitWith(async () => {
     },
   });
   const seeds = seedsOf(values.seeds);
+  // A wrong file is reported once, and not by every run.
+  Executor.ofFile(values.runtime);
   /** @type {Runner} */
   const run = (...args) =>
     lockstep("--runtime", values.runtime, "--taonet", values.taonet, ...args, ...extra);
