@@ -21,7 +21,7 @@
 
 mod coinbase;
 mod epochs;
-mod observer;
+pub(crate) mod observer;
 mod payout;
 mod timelocks;
 

@@ -367,7 +367,10 @@ fn net_flows(averages: &[FlowAverages]) -> Vec<I64F64> {
 mod tests {
     use proptest::prelude::*;
 
-    use super::{dividends::*, *};
+    use super::{
+        dividends::{old::*, *},
+        *,
+    };
     use crate::{
         halving::alpha_emission,
         pool::{DEFAULT_BUY_LIMIT, Pool},

@@ -6,15 +6,17 @@
 //! 3. A deposit adds `amount * D / V` to the share and to the denominator. The first deposit sets both to the amount.
 //! 4. A withdrawal subtracts `amount * D / V` from both. It does nothing if the share is worth less than the amount.
 //! 5. Shares and denominators are decimal numbers with 21 digits ([`SafeFloat`]). Every step rounds down.
+//! 6. The denominator changes first, and the share follows what it has really gained or lost. So the shares never add
+//!    up to more than `D`. A withdrawal leaves no share that is worth nothing, and the last one closes the pool.
 //!
-//! These rules have two consequences, as in subtensor:
+//! [`SharePool::credit`] and [`SharePool::debit`] follow these rules. The runtimes 425 and 495 use `deposit`, `withdraw`
+//! and `leave`, which lack rule 6. That has two consequences:
 //! - If `D > 0` but `V = 0`, a deposit gets no share. Callers must check [`SharePool::accepts`] first.
 //! - The denominator is larger than a single share but also has only 21 digits, so it is rounded more coarsely. It can
 //!   therefore drift away from the sum of the shares. After nearly all stake has left a large pool, the total value of
 //!   the remaining shares can differ from `V` by a few units ([`SharePool::rounding`]).
 //!
-//! This module deviates from subtensor in one respect. It adds two safeguards against creating alpha from rounding
-//! errors. If the shares of a nearly empty pool are worth slightly more than `V`, each dividend multiplies the excess.
+//! For those runtimes, two safeguards keep rounding errors from creating alpha. If the shares of a nearly empty pool are worth slightly more than `V`, each dividend multiplies the excess.
 //! The first safeguard caps the value of a share at `V`. The second safeguard tracks the precise sum of all shares. If
 //! the excess grows beyond [`EXCESS_TOLERANCE`], that sum replaces the denominator.
 //!
@@ -105,7 +107,56 @@ impl SharePool {
         self.denominator.is_zero() || !self.shares_for(amount).is_zero()
     }
 
+    /// Whether no share in the pool is worth anything. The caller must then delete the shares, and [`close`](Self::close)
+    /// it.
+    pub const fn is_spent(&self) -> bool {
+        self.value.is_zero() || self.denominator.is_zero()
+    }
+
+    /// Forgets all shares.
+    pub fn close(&mut self) {
+        *self = SharePool { value: self.value, ..SharePool::default() };
+    }
+
     /// Adds `amount` to the pool and to one staker's share, and returns the new share.
+    #[must_use = "the share must be stored"]
+    pub fn credit(&mut self, share: SafeFloat, amount: Alpha) -> SafeFloat {
+        let before = self.denominator;
+        if before.is_zero() {
+            return self.deposit(share, amount);
+        }
+
+        self.denominator = before.plus(self.shares_for(amount));
+        self.value = self.value.saturating_add(amount);
+        self.replace(share, share.plus(self.denominator.exactly_minus(before)))
+    }
+
+    /// Subtracts `amount` from the pool and from one staker's share, and returns the new share. Returns `None`, and
+    /// changes nothing, if `amount` is zero or more than the share is worth.
+    pub fn debit(&mut self, share: SafeFloat, amount: Alpha) -> Option<SafeFloat> {
+        let worth = self.value_of(share);
+        if amount.is_zero() || worth < amount {
+            return None;
+        }
+
+        // The share loses what the denominator has lost, and the denominator no more than the share.
+        let before = self.denominator;
+        let after = before.minus(self.shares_for(amount)).unwrap_or(before);
+        let lost = before.exactly_minus(after);
+        let is_covered = lost.exactly_minus(share).is_zero();
+        self.denominator = if is_covered { after } else { before.minus(share).unwrap_or_default() };
+        self.value = self.value.saturating_sub(amount);
+        let mut rest = share.minus(lost).filter(|_| is_covered).unwrap_or_default();
+
+        // A remainder of less than a unit could grow with later dividends, so it goes to the other stakers.
+        if amount == worth || self.value_of(rest).is_zero() {
+            self.denominator = self.denominator.minus(rest).unwrap_or_default();
+            rest = SafeFloat::ZERO;
+        }
+        Some(self.replace(share, rest))
+    }
+
+    /// [`SharePool::credit`] under the runtimes 425 and 495.
     #[must_use = "the share must be stored"]
     pub fn deposit(&mut self, share: SafeFloat, amount: Alpha) -> SafeFloat {
         let is_empty = self.denominator.is_zero();
@@ -116,8 +167,7 @@ impl SharePool {
         self.replace(share, if is_empty { added } else { share.plus(added) })
     }
 
-    /// Subtracts `amount` from the pool and from one staker's share, and returns the new share. Returns `None`, and
-    /// changes nothing, if the share is worth less than `amount`.
+    /// [`SharePool::debit`] under the runtimes 425 and 495, which also withdraw an amount of zero.
     pub fn withdraw(&mut self, share: SafeFloat, amount: Alpha) -> Option<SafeFloat> {
         if self.value_of(share) < amount {
             return None;
@@ -309,6 +359,17 @@ impl SafeFloat {
         Some(Self::normalized(left.saturating_sub(right), exponent))
     }
 
+    /// The difference, at least zero. Unlike [`SafeFloat::minus`], this drops no digit before it subtracts.
+    fn exactly_minus(self, other: Self) -> Self {
+        if self.is_zero() || other.is_zero() {
+            return self;
+        }
+
+        let exponent = self.exponent.min(other.exponent);
+        let [left, right] = [self, other].map(|number| ShareSum::of(number).at(exponent, U256::wrapping_div));
+        ShareSum::new(left.saturating_sub(right), exponent).to_float()
+    }
+
     /// The quotient; `None` if `divisor` is zero.
     pub fn divided_by(self, divisor: Self) -> Option<Self> {
         let mantissa = wide_quotient(self.mantissa, MAX_MANTISSA, divisor.mantissa)?;
@@ -387,6 +448,26 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+
+    #[test]
+    fn the_shares_never_exceed_the_denominator_and_whoever_takes_all_keeps_nothing() {
+        let mut pool = SharePool::default();
+        let large = pool.credit(SafeFloat::ZERO, Alpha::new(9_000_000_000_000_007));
+        pool.distribute(Alpha::new(1_234_567_891_234_567));
+
+        for amount in [3, 1_000_003, 777_777_777_777] {
+            let small = pool.credit(SafeFloat::ZERO, Alpha::new(amount));
+            assert_eq!(pool.denominator.exactly_minus(large), small);
+
+            pool.distribute(Alpha::new(amount));
+            assert_eq!(pool.debit(small, pool.value_of(small)), Some(SafeFloat::ZERO));
+            assert_eq!(pool.denominator, large);
+        }
+
+        assert_eq!(pool.debit(large, pool.value.saturating_add(Alpha::new(1))), None);
+        assert_eq!(pool.debit(large, pool.value), Some(SafeFloat::ZERO));
+        assert!(pool.is_spent());
+    }
 
     #[test]
     fn the_example_of_the_specification() {

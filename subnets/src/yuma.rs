@@ -191,6 +191,7 @@ fn epoch_in_parts(
         incentive: proportions(&incentive),
         dividends: proportions(&dividends),
         validator_trust: proportions(&validator_trust),
+        exact_incentive: incentive,
         active: voters.active,
         stake: voters.stake_raw,
         validator_permit: voters.new_permit,

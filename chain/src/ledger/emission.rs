@@ -94,12 +94,15 @@ pub(crate) fn stored_split(values: &AddedSubnetParams) -> Split {
     Split { burn, recycle, owner, validator, miner }
 }
 
-/// How the epoch that distributes `pending` rounds the neurons' rewards (emission.md section 8.1). With the default
-/// split, which gives miners half, each reward is rounded down. Otherwise the rewards add up to each part exactly.
+/// How the epoch that distributes `pending` rounds the neurons' rewards (emission.md section 8.1).
 ///
-/// `pending` has built up over a whole tempo, in which the split may have changed. So both the present split and the
+/// Under runtime 495, the default split rounds each reward down, and any other pays each part exactly. `pending` has built up over a whole tempo, in which the split may have changed. So both the present split and the
 /// amounts themselves must give miners half. Old revisions always pay exactly.
 pub fn rounding(state: &dyn StateRead, netuid: u16, pending: &Pending) -> Rounding {
+    if !old_rules::emission::splits_stored_emission(state) {
+        return Rounding::MinersExact;
+    }
+
     // Each block of a tempo can round the validators' and root's parts one unit further down than the miners'
     // (`server`). So "half" allows for a difference of one unit per block of the longest tempo.
     let others = pending.validator.saturating_add(pending.root);

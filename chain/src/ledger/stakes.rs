@@ -26,6 +26,7 @@ use super::{
 };
 use crate::{
     crypto::AccountId,
+    old_rules,
     state::{Overlay, StateRead, table::tables},
 };
 use std::collections::BTreeSet;
@@ -331,7 +332,15 @@ pub(crate) fn increase(
     }
 
     let mut pool = share_pool(state, netuid, hotkey);
-    let share = pool.deposit(share(state, netuid, hotkey, coldkey), amount);
+    let share = if old_rules::emission::rounds_shares_apart(state) {
+        pool.deposit(share(state, netuid, hotkey, coldkey), amount)
+    } else {
+        // A penalty can leave a pool with shares but without value. They must get no part of the deposit.
+        if pool.is_spent() && !pool.denominator.is_zero() {
+            close(state, netuid, hotkey, &mut pool);
+        }
+        pool.credit(share(state, netuid, hotkey, coldkey), amount)
+    };
     put(state, (netuid, *hotkey, *coldkey), &pool, share);
     note_staking(state, coldkey, hotkey);
 }
@@ -346,18 +355,34 @@ pub(crate) fn decrease(
 ) {
     let mut pool = share_pool(state, netuid, hotkey);
     let before = share(state, netuid, hotkey, coldkey);
-    if let Some(share) = pool.withdraw(before, amount)
-        && !before.is_zero()
-    {
-        put(state, (netuid, *hotkey, *coldkey), &pool, share);
+    let is_old = old_rules::emission::rounds_shares_apart(state);
+    let after = if is_old { pool.withdraw(before, amount) } else { pool.debit(before, amount) };
+    let Some(share) = after.filter(|_| !before.is_zero()) else { return };
+
+    if pool.is_spent() && !is_old {
+        close(state, netuid, hotkey, &mut pool);
     }
+    put(state, (netuid, *hotkey, *coldkey), &pool, share);
+}
+
+/// Deletes the shares of a pool in which none is worth anything. The caller stores the pool.
+fn close(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, pool: &mut SharePool) {
+    for coldkey in Vec::from_iter(holders(state, netuid, hotkey)) {
+        put_share(state, &(netuid, *hotkey, coldkey), SafeFloat::ZERO);
+    }
+    pool.close();
 }
 
 /// Removes a coldkey's whole stake with a hotkey, and returns the value of that stake.
 pub(crate) fn leave(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, coldkey: &AccountId) -> Alpha {
+    let worth = stake(state, netuid, hotkey, coldkey);
+    if !worth.is_zero() && !old_rules::emission::rounds_shares_apart(state) {
+        decrease(state, netuid, hotkey, coldkey, worth);
+        return worth;
+    }
+
     let mut pool = share_pool(state, netuid, hotkey);
-    let share = share(state, netuid, hotkey, coldkey);
-    let worth = pool.leave(share);
+    pool.leave(share(state, netuid, hotkey, coldkey));
     put(state, (netuid, *hotkey, *coldkey), &pool, SafeFloat::ZERO);
     worth
 }

@@ -31,6 +31,8 @@ macro_rules! flags {
 
 pub(crate) mod block_step;
 pub(crate) mod coldkey_swaps;
+pub(crate) mod dividends;
+pub(crate) mod emission;
 pub(crate) mod extrinsics;
 pub(crate) mod hotkey_swaps;
 pub(crate) mod precompiles;

@@ -37,6 +37,10 @@ changes! {
 
     // The alpha of a block, and epochs.
     608 ExactAlpha "A block's alpha is divided by largest remainder, so that no unit is lost.";
+    608 ExactIncentives "Miners get exactly their budget, and the stored emission ignores the split.";
+    608 DividendsBySource "A dividend keeps the kind of stake that earned it, and what nobody earns is recycled.";
+    608 ExactShares "The shares of a hotkey's stakers never add up to more than their pool.";
+    608 ExactBaskets "A basket keeps alpha that it cannot sell, and its buyers' fees go to the block's author.";
 
     // Stake, locks, children and baskets.
     608 PromptChildren "`set_children` has no rate limit, and takes effect after at most one tempo.";

@@ -27,7 +27,7 @@ pub struct Payout {
 pub fn is_received(payment: Payment) -> bool {
     match payment {
         Payment::OwnerCut | Payment::Incentive | Payment::Take | Payment::Stakers | Payment::RootTake => true,
-        Payment::Withheld { .. } | Payment::RootStakers | Payment::RootRecycled => false,
+        Payment::Withheld { .. } | Payment::RootStakers | Payment::RootRecycled | Payment::Recycled => false,
     }
 }
 

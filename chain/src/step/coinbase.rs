@@ -118,7 +118,9 @@ pub(super) fn run(
         let issued = issued(live, reservoirs.get(&live.netuid));
         let accrual = if runtime.owner_split {
             let split = emission::split(state, live.netuid);
-            let proportion = proportion(issued.saturating_sub(split.recycled(emission)));
+            let recycled = old_rules::emission::recycled(state, &split, emission)
+                .unwrap_or_else(|| split.recycled(emission));
+            let proportion = proportion(issued.saturating_sub(recycled));
             divide(state, live, split, proportion, root_sells, observer)
         } else {
             let owner_cut = live.params.owner_cut_enabled.then_some(network.subnet_owner_cut);
@@ -334,8 +336,10 @@ fn divide(
     observer: &mut dyn StepObserver,
 ) -> Accrual {
     let root_baseline = root_baseline(root_proportion);
+    let emission = live.subnet.last.alpha_out;
     let Divided { burned, recycled, accrual } =
-        split.divide(live.subnet.last.alpha_out, root_baseline, root_sells);
+        old_rules::emission::divide(state, &split, emission, root_baseline, root_sells)
+            .unwrap_or_else(|| split.divide(emission, root_baseline, root_sells));
 
     hooks::count_burned(state, live.netuid, burned);
     live.subnet.recycle(recycled);

@@ -47,8 +47,8 @@ pub enum StepEvent {
     /// A hotkey earned a dividend. `earned` holds the hotkey's stake, and its dividend after sharing with parents.
     /// `dividends` holds the resulting payments: one for the alpha stake and one for the root stake.
     Earned { netuid: u16, hotkey: AccountId, earned: Earned, dividends: Dividends },
-    /// Alpha was counted as recycled, because a child key shared dividends with a parent that has a different owner. No
-    /// payment is reduced by this amount: all alpha of the epoch is still paid.
+    /// Before runtime 608: alpha was counted as recycled, because a child key shared dividends with a parent that has a
+    /// different owner. No payment is reduced by this amount: all alpha of the epoch is still paid.
     Recycled { netuid: u16, amount: Alpha },
     /// Alpha was paid. `hotkey` is the hotkey that earned it, if any.
     Paid { netuid: u16, payment: Payment, hotkey: Option<AccountId>, amount: Alpha },
@@ -82,6 +82,8 @@ pub enum Payment {
     RootStakers,
     /// The alpha that was set aside for root. It is recycled, because no member of root earned a dividend.
     RootRecycled,
+    /// Other alpha that nobody has earned, such as the part of `ck_burn`. It is recycled.
+    Recycled,
 }
 
 /// Receives the actions of a block step.

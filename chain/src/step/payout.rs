@@ -9,22 +9,14 @@
 //! 2. A miner's coldkey gets the incentive as stake with the miner's hotkey, or with another hotkey that the coldkey
 //!    chose. The subnet owner's own hotkeys get no incentive: their incentive is recycled or burned.
 //! 3. Validators get their take (commission) as stake. The validator's stakers share the rest of the dividend: their
-//!    stakes grow. If the validator has no stakers, the rest goes to whoever stakes with the validator next (matches
-//!    subtensor). If `payout_rule` is `fair`, and under runtime 495, the validator's owner gets it instead.
-//! 4. Validators also get their take of the root dividends. Those who stake with the validator on the root subnet can
-//!    claim the rest.
+//!    stakes grow. If the validator has no stakers, its owner gets the rest too.
+//! 4. Validators also get their take of the root dividends. The rest goes into the validator's basket, for those who
+//!    stake with it on the root subnet.
 //!
-//! Rules for child keys (emission.md section 8.2):
-//! 5. The dividend of a hotkey is first shared with its *parents*, the hotkeys that lend it stake weight. This sharing
-//!    only changes the proportions in which the validators' alpha is divided; the full amount is always paid. However,
-//!    the parameter `ck_burn` counts some of the paid alpha as recycled, which lowers `alpha_out`. Stakers can
-//!    therefore own more alpha than `alpha_out` (matches subtensor).
-//! 6. The payment code also runs for neurons without a dividend, with an amount of 0. As a side effect, a root dividend
-//!    rate (claimable alpha per TAO of root stake) is stored for every hotkey, even if the rate is 0.
-//!
-//! Rules of runtime 495 (emission.md sections 8.3 and 8.4):
-//! 7. The part of a payment that comes from the childkey take goes to the validator's owner alone, and last.
-//! 8. Only hotkeys with a UID on root get root dividends. If none of them earned any, root's alpha is recycled.
+//! Rules for dividends (emission.md sections 8.2 and 8.3):
+//! 5. The dividend of a hotkey is first shared with its *parents*, the hotkeys that lend it stake weight.
+//! 6. Validators share all alpha of miners and validators that no miner has earned.
+//! 7. Alpha that nobody earns is recycled.
 
 use super::{Payment, StepEvent, StepObserver};
 use crate::{
@@ -32,7 +24,6 @@ use crate::{
     event::Event,
     extensions::hooks,
     ledger::{
-        added_params::runtime,
         children::{self, Link},
         claims, collateral,
         epochs::{Earnings, EpochFunction},
@@ -40,20 +31,19 @@ use crate::{
         stakes::{self, root_stake},
         subnets::{self, Pending, ROOT},
     },
+    old_rules,
     state::{Overlay, StateRead},
 };
 use std::collections::BTreeMap;
 use taonet_subnets::{
-    amount::{Alpha, Tao},
+    amount::Alpha,
     emission::{
         dividends::{
-            ChildTerms, Dividends, Earned, HotkeyStake, Parent, childkey_take, miner_burned,
-            self_contribution, share_with_parents, split_among_members, split_by_stake, split_childkey_take,
-            split_take, validator_alpha,
+            self, ChildTerms, Claim, Dividends, Earned, Holder, HotkeyStake, Lender, Portions, miner_burned,
+            take_of,
         },
         tao_weight,
     },
-    fixed::U96F32,
 };
 
 /// Runs the epoch of a subnet, and pays out the pending alpha.
@@ -70,20 +60,16 @@ pub(super) fn run(
     let earnings = epoch(state, netuid, block, pending.for_epoch());
     let mut events = Vec::from_iter(hooks::end_epoch(state, netuid, block));
 
-    // A validator that has borrowed stake weight shares its dividend with the lenders. Most have borrowed none.
-    let shared = share(state, netuid, &earnings, observer);
-    recycle_shared(state, netuid, shared.recycled, observer);
-
-    // A validator has stakers on this subnet and on root, so its dividend is split between the two groups.
-    let dividends = dividends(state, netuid, &pending, &earnings, &shared.by_hotkey, observer);
-    if runtime(state).baskets && dividends.values().all(|dividend| dividend.root.to_u64() == 0) {
-        recycle_root_part(state, netuid, pending.root, observer);
-    }
+    // Dividends depend on the stakes, so they are divided before any payment changes those.
+    let dividends = old_rules::dividends::divide(state, netuid, &pending, &earnings, observer)
+        .unwrap_or_else(|| divide(state, netuid, &pending, &earnings, observer));
 
     // Everybody is paid in stake.
     events.extend(pay_owner(state, netuid, pending.owner, block, observer));
     events.extend(pay_miners(state, netuid, &earnings, observer));
-    pay_validators(state, netuid, &dividends, |hotkey| shared.childkey_fraction(hotkey), observer);
+    if !old_rules::dividends::pay(state, netuid, &dividends, observer) {
+        pay_validators(state, netuid, &dividends, observer);
+    }
 
     let index = count_epoch(state, netuid, block);
     let amounts = earnings.iter().map(|earned| earned.incentive).collect();
@@ -103,166 +89,105 @@ fn count_epoch(state: &mut Overlay<'_>, netuid: u16, block: u64) -> u64 {
     index
 }
 
-/// Dividends after they were shared with parents, the hotkeys that lend stake weight to a validator.
-#[derive(Debug, Default)]
-pub(super) struct Shared {
-    /// The dividends of the subnet's hotkeys and of their parents.
-    pub(super) by_hotkey: BTreeMap<AccountId, u64>,
-    /// The commissions that validators have taken from their parents, if these go to the validator's owner alone.
-    pub(super) taken: BTreeMap<AccountId, Alpha>,
-    /// The recycled alpha.
-    pub(super) recycled: Alpha,
-}
-
-impl Shared {
-    fn pay(&mut self, hotkey: AccountId, amount: u64) {
-        let sum = self.by_hotkey.entry(hotkey).or_default();
-        *sum = sum.saturating_add(amount);
-    }
-
-    /// The part of a hotkey's dividend that is a commission from its parents.
-    fn childkey_fraction(&self, hotkey: &AccountId) -> U96F32 {
-        match self.taken.get(hotkey).zip(self.by_hotkey.get(hotkey)) {
-            Some((taken, dividend)) => U96F32::from_ratio(taken.units(), *dividend),
-            None => U96F32::ZERO,
-        }
-    }
-}
-
-/// Counts a part of the shared dividends as recycled. As in subtensor, that alpha is paid all the same.
-fn recycle_shared(state: &mut Overlay<'_>, netuid: u16, amount: Alpha, observer: &mut dyn StepObserver) {
-    subnets::update(state, netuid, |subnet| {
-        subnet.recycle(amount);
-        subnet.totals.recycled_and_paid = subnet.totals.recycled_and_paid.saturating_add(amount);
-    });
-
-    if !amount.is_zero() {
-        observer.note(StepEvent::Recycled { netuid, amount });
-    }
-}
-
-/// Shares the dividends of an epoch with parents.
-pub(super) fn share(
-    state: &dyn StateRead,
-    netuid: u16,
-    earnings: &[Earnings],
-    observer: &mut dyn StepObserver,
-) -> Shared {
-    let mut shared = Shared::default();
-
-    for earned in earnings {
-        let parents = children::counted_parents(state, netuid, &earned.hotkey);
-        if earned.dividend > 0 && !parents.is_empty() {
-            observer.note(share_one(state, netuid, earned, &parents, &mut shared));
-            continue;
-        }
-
-        // There is no dividend or no parent, so nothing is shared and the stakes need not be read.
-        for (_, parent) in &parents {
-            shared.pay(*parent, 0);
-        }
-        shared.pay(earned.hotkey, earned.dividend);
-    }
-    shared
-}
-
-/// Shares the dividend of one validator with its parents, in proportion to the stake that each has lent it.
-fn share_one(
-    state: &dyn StateRead,
-    netuid: u16,
-    earned: &Earnings,
-    links: &[Link],
-    shared: &mut Shared,
-) -> StepEvent {
-    let Earnings { hotkey, dividend, .. } = earned;
-    let network = params::network(state);
-    let tao_weight = tao_weight(network.tao_weight);
-    let owner = stakes::owner(state, hotkey);
-
-    let stake = |hotkey: &AccountId| HotkeyStake {
-        alpha: stakes::hotkey_total(state, netuid, hotkey),
-        root: root_stake(state, hotkey),
-    };
-    let parent = |(proportion, parent): &Link| Parent {
-        stake: stake(parent),
-        proportion: *proportion,
-        same_owner: stakes::owner(state, parent) == owner,
-    };
-    let parents: Vec<Parent> = links.iter().map(parent).collect();
-
-    // The validator's own part is its stake, without what it has lent on to children of its own.
-    let lent: Vec<u64> =
-        children::counted_children(state, netuid, hotkey).iter().map(|link| link.0).collect();
-    let own = self_contribution(stake(hotkey), &lent, tao_weight);
-
-    // It also takes a commission from its parents' parts.
-    let take = children::take(state, netuid, hotkey);
-    let terms = ChildTerms { take, burn: network.ck_burn, tao_weight };
-    let payout = share_with_parents(*dividend, own, &parents, &terms);
-    if take > 0 && runtime(state).childkey_take_to_owner {
-        shared.taken.insert(*hotkey, childkey_take(*dividend, own, &parents, &terms));
-    }
-
-    let parents: Vec<_> = links.iter().map(|(_, parent)| *parent).zip(payout.parents).collect();
-    for (parent, paid) in &parents {
-        shared.pay(*parent, paid.units());
-    }
-    shared.pay(*hotkey, payout.own.units());
-    shared.recycled = shared.recycled.saturating_add(payout.recycled);
-
-    StepEvent::Shared { netuid, child: *hotkey, parents, kept: payout.own, recycled: payout.recycled }
-}
-
-/// Converts each hotkey's dividend into two payments: one for its alpha stake and one for its root stake.
-fn dividends(
-    state: &dyn StateRead,
+/// Converts the dividends into two payments for each validator and each parent: one for its alpha stake, and one for its
+/// root stake. Recycles the rest of the alpha.
+fn divide(
+    state: &mut Overlay<'_>,
     netuid: u16,
     pending: &Pending,
     earnings: &[Earnings],
-    by_hotkey: &BTreeMap<AccountId, u64>,
     observer: &mut dyn StepObserver,
 ) -> BTreeMap<AccountId, Dividends> {
-    let earned = |(hotkey, &dividend): (&AccountId, &u64)| {
-        // The stake does not matter for a dividend of 0.
-        let stake = match dividend {
-            0 => HotkeyStake { alpha: Alpha::ZERO, root: Tao::ZERO },
-            _ => HotkeyStake {
-                alpha: stakes::hotkey_total(state, netuid, hotkey),
-                root: root_stake(state, hotkey),
-            },
-        };
-        Earned { dividend, stake }
-    };
-    let hotkeys: Vec<Earned> = by_hotkey.iter().map(earned).collect();
+    let (claims, recycled) = share(state, netuid, earnings, observer);
 
-    // If no miner has earned anything, the validators get the miners' alpha too.
-    let incentives = earnings.iter().map(|earned| earned.incentive.units());
-    let validators = validator_alpha(pending.server, pending.validator, incentives);
-    let weight = tao_weight(params::network(state).tao_weight);
+    // Validators also get what no miner has earned.
+    let mined = earnings.iter().map(|earned| earned.incentive).fold(Alpha::ZERO, Alpha::saturating_add);
+    let validators = pending.server.saturating_add(pending.validator).saturating_sub(mined);
+    let paid =
+        dividends::divide(validators, pending.root, &Vec::from_iter(claims.values().copied()), recycled);
 
-    // From runtime 495 on, only validators with a UID on root share in root's alpha.
-    let split = if runtime(state).baskets {
-        let with_membership = |(earned, hotkey): (&Earned, &AccountId)| {
-            (*earned, earned.dividend > 0 && neurons::uid(state, ROOT, hotkey).is_some())
-        };
-        let hotkeys = Vec::from_iter(hotkeys.iter().zip(by_hotkey.keys()).map(with_membership));
-        split_among_members(validators, pending.root, weight, &hotkeys)
-    } else {
-        split_by_stake(validators, pending.root, weight, &hotkeys)
-    };
-
-    let all = by_hotkey.keys().zip(hotkeys).zip(&split);
-    for ((hotkey, earned), dividends) in all.filter(|((_, earned), _)| earned.dividend > 0) {
-        observer.note(StepEvent::Earned { netuid, hotkey: *hotkey, earned, dividends: *dividends });
+    let mut unearned = validators.saturating_add(pending.root);
+    for ((&hotkey, claim), &dividends) in claims.iter().zip(&paid) {
+        unearned = unearned.saturating_sub(Alpha::new(dividends.alpha.add(dividends.root).to_u64()));
+        let earned = Earned { dividend: claim.whole(), stake: holder(state, netuid, &hotkey).stake };
+        observer.note(StepEvent::Earned { netuid, hotkey, earned, dividends });
     }
-    by_hotkey.keys().copied().zip(split).collect()
+
+    // Root's alpha is paid whole or not at all, unless `ck_burn` takes a part. Explanations tell these cases apart.
+    if claims.values().all(|claim| claim.earned.root.add(claim.taken.root).to_bits() == 0) {
+        recycle(state, netuid, Payment::RootRecycled, pending.root, observer);
+        unearned = unearned.saturating_sub(pending.root);
+    }
+    recycle(state, netuid, Payment::Recycled, unearned, observer);
+
+    claims.into_keys().zip(paid).collect()
 }
 
-/// Recycles the alpha that was set aside for root, because no validator on root has earned any of it.
-fn recycle_root_part(state: &mut Overlay<'_>, netuid: u16, amount: Alpha, observer: &mut dyn StepObserver) {
+/// Shares each validator's dividend with its parents, in proportion to the stake that each has lent it. Returns each
+/// hotkey's parts, and those that `ck_burn` recycles.
+fn share(
+    state: &dyn StateRead,
+    netuid: u16,
+    earnings: &[Earnings],
+    observer: &mut dyn StepObserver,
+) -> (BTreeMap<AccountId, Claim>, Portions) {
+    let network = params::network(state);
+    let tao_weight = tao_weight(network.tao_weight);
+    let mut claims: BTreeMap<AccountId, Claim> = BTreeMap::new();
+    let mut recycled = Portions::default();
+
+    for Earnings { hotkey, dividend, .. } in earnings.iter().filter(|earned| earned.dividend > 0) {
+        let links = children::counted_parents(state, netuid, hotkey);
+        let lender = |(proportion, parent): &Link| Lender {
+            holder: holder(state, netuid, parent),
+            proportion: *proportion,
+            same_owner: stakes::owner(state, parent) == stakes::owner(state, hotkey),
+        };
+        let lenders = Vec::from_iter(links.iter().map(lender));
+
+        // The validator's own stake counts without what it has lent on to children of its own.
+        let lent =
+            Vec::from_iter(children::counted_children(state, netuid, hotkey).iter().map(|link| link.0));
+        let terms =
+            ChildTerms { take: children::take(state, netuid, hotkey), burn: network.ck_burn, tao_weight };
+        let shared = dividends::share(*dividend, &holder(state, netuid, hotkey), &lent, &lenders, &terms);
+
+        let mut parents = Vec::new();
+        for ((_, parent), part) in links.into_iter().zip(shared.parents) {
+            claims.entry(parent).or_default().earned.add(part);
+            parents.push((parent, Alpha::new(part.whole.to_u64())));
+        }
+        let own = claims.entry(*hotkey).or_default();
+        own.earned.add(shared.own.earned);
+        own.taken.add(shared.own.taken);
+        recycled.add(shared.recycled);
+
+        if !parents.is_empty() {
+            let kept = Alpha::new(shared.own.whole());
+            let recycled = Alpha::new(shared.recycled.whole.to_u64());
+            observer.note(StepEvent::Shared { netuid, child: *hotkey, parents, kept, recycled });
+        }
+    }
+    (claims, recycled)
+}
+
+fn holder(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Holder {
+    let stake =
+        HotkeyStake { alpha: stakes::hotkey_total(state, netuid, hotkey), root: root_stake(state, hotkey) };
+    Holder { stake, is_on_root: neurons::uid(state, ROOT, hotkey).is_some() }
+}
+
+/// Takes alpha that nobody has earned out of circulation, so that it can be emitted again.
+fn recycle(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    payment: Payment,
+    amount: Alpha,
+    observer: &mut dyn StepObserver,
+) {
     if !amount.is_zero() {
         subnets::update(state, netuid, |subnet| subnet.recycle(amount));
-        observer.note(StepEvent::Paid { netuid, payment: Payment::RootRecycled, hotkey: None, amount });
+        observer.note(StepEvent::Paid { netuid, payment, hotkey: None, amount });
     }
 }
 
@@ -276,8 +201,12 @@ fn pay_owner(
     observer: &mut dyn StepObserver,
 ) -> Option<Event> {
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
-    let coldkey = subnet.owner?;
-    let hotkey = subnet.owner_hotkey?;
+    let Some((coldkey, hotkey)) = subnet.owner.zip(subnet.owner_hotkey) else {
+        if !old_rules::dividends::keeps_cut_without_owner(state) {
+            recycle(state, netuid, Payment::Recycled, amount, observer);
+        }
+        return None;
+    };
 
     stakes::increase(state, netuid, &hotkey, &coldkey, amount);
     observer.note(StepEvent::Paid { netuid, payment: Payment::OwnerCut, hotkey: Some(hotkey), amount });
@@ -326,8 +255,7 @@ fn pay_miners(
         observer.note(StepEvent::Paid { netuid, payment, hotkey: Some(hotkey), amount: incentive });
     }
 
-    // The withheld share lowers the subnet's part of the TAO in later blocks. The owner chooses whether the alpha
-    // is recycled, so that it can be emitted again, or burned for good.
+    // The owner chooses whether the withheld alpha is recycled, so that it can be emitted again, or burned for good.
     subnets::update(state, netuid, |subnet| {
         subnet.miner_burned = miner_burned(withheld.units(), total.units());
         if recycled {
@@ -349,26 +277,22 @@ fn pay_miner(
     incentive: Alpha,
 ) -> Option<Event> {
     // On a subnet that demands collateral, a part of the incentive may have to stay with the miner's hotkey.
-    let held = collateral::settle(state, netuid, &hotkey, incentive, incentive);
-    pay_take(state, netuid, &hotkey, held);
-    let incentive = incentive.saturating_sub(held);
+    let incentive = without_collateral(state, netuid, &hotkey, incentive, incentive);
     if incentive.is_zero() {
         return None;
     }
 
     // The owner may have chosen another hotkey for its rewards, usually a validator's, where they earn dividends.
     let chosen = stakes::auto_stake(state, &owner, netuid);
-    stakes::increase(state, netuid, &chosen.unwrap_or(hotkey), &owner, incentive);
+    stake_reward(state, netuid, &chosen.unwrap_or(hotkey), &owner, incentive);
     chosen.map(|destination| Event::AutoStakeAdded { netuid, destination, hotkey, owner, incentive })
 }
 
-/// Pays the dividends of all validators, then their root dividends. `childkey_fraction` gives the part of a dividend
-/// that is a commission from parents, and so is not shared with stakers.
+/// Pays the dividends of all validators, then their root dividends.
 fn pay_validators(
     state: &mut Overlay<'_>,
     netuid: u16,
     dividends: &BTreeMap<AccountId, Dividends>,
-    childkey_fraction: impl Fn(&AccountId) -> U96F32,
     observer: &mut dyn StepObserver,
 ) {
     let mut paid = |payment, hotkey: &AccountId, amount: Alpha| {
@@ -380,43 +304,36 @@ fn pay_validators(
     let mut for_stakers = Vec::new();
     let mut for_root = Vec::new();
 
-    // The validator's owner keeps a commission, the *take*. The stakers get the rest.
+    // The validator's owner keeps a commission, the *take*. It is staked first, so it shares in the rest.
     for (hotkey, dividend) in dividends {
-        let (from_parents, shared) = split_childkey_take(dividend.alpha, childkey_fraction(hotkey));
-        let (mut take, mut rest) = without_take(state, hotkey, shared);
+        let payment = Alpha::new(dividend.alpha.to_u64());
+        let take = take_of(payment, stakes::take(state, hotkey).unwrap_or(stakes::DEFAULT_TAKE));
+        let rest = payment.saturating_sub(take);
 
-        // Without stakers, the rest would go to whoever stakes next. Newer rules give it to the owner.
-        let has_stakers = rest.is_zero() || !stakes::share_pool(state, netuid, hotkey).denominator.is_zero();
-        if !has_stakers
-            && (runtime(state).owner_without_stakers
-                || params::network(state).payout().pays_owner_without_stakers())
-        {
-            take = take.saturating_add(rest);
-            rest = Alpha::ZERO;
+        let owner = stakes::owner(state, hotkey).unwrap_or_default();
+        let free = without_collateral(state, netuid, hotkey, payment, take);
+        stake_reward(state, netuid, hotkey, &owner, free);
+
+        // Without stakers, the rest would go to whoever stakes next.
+        if stakes::share_pool(state, netuid, hotkey).denominator.is_zero() {
+            stakes::increase(state, netuid, hotkey, &owner, rest);
+        } else {
+            stakes::distribute(state, netuid, hotkey, rest);
         }
 
-        // The order matters: the take is staked first, so it shares in `rest`, and `from_parents` does not.
-        pay_take(state, netuid, hotkey, take);
-        stakes::distribute(state, netuid, hotkey, rest);
-        pay_take(state, netuid, hotkey, from_parents);
-        let own = take.saturating_add(from_parents);
-        // This may lock a part of `own` as collateral. That part is staked with the hotkey already.
-        collateral::settle(state, netuid, hotkey, Alpha::new(dividend.alpha.to_u64()), own);
-
-        paid(Payment::Take, hotkey, own);
+        paid(Payment::Take, hotkey, take);
         paid(Payment::Stakers, hotkey, rest);
         for_stakers.push((*hotkey, rest));
     }
 
-    // Root's stakers hold TAO, so their alpha cannot be added to their stake. It waits until they claim it.
+    // Root's stakers hold TAO, so their alpha cannot be added to their stake. It waits for the validator's basket.
     for (hotkey, dividend) in dividends {
-        let (from_parents, shared) = split_childkey_take(dividend.root, childkey_fraction(hotkey));
-        let (take, rest) = without_take(state, hotkey, shared);
-        let take = take.saturating_add(from_parents);
-        pay_take(state, netuid, hotkey, take);
-        collateral::settle(state, netuid, hotkey, Alpha::new(dividend.root.to_u64()), take);
+        let payment = Alpha::new(dividend.root.to_u64());
+        let take = take_of(payment, stakes::take(state, hotkey).unwrap_or(stakes::DEFAULT_TAKE));
+        let rest = payment.saturating_sub(take);
 
-        // Credit even an amount of 0, so that every hotkey gets a stored rate, as in subtensor.
+        let free = without_collateral(state, netuid, hotkey, payment, take);
+        pay_hotkey_owner(state, netuid, hotkey, free);
         claims::credit(state, netuid, hotkey, rest);
 
         paid(Payment::RootTake, hotkey, take);
@@ -427,17 +344,47 @@ fn pay_validators(
     hooks::record_dividends(state, netuid, for_stakers.into_iter().zip(for_root));
 }
 
-/// Splits a dividend into the hotkey's take and the rest.
-fn without_take(state: &dyn StateRead, hotkey: &AccountId, dividend: U96F32) -> (Alpha, Alpha) {
-    if dividend == U96F32::ZERO {
-        return (Alpha::ZERO, Alpha::ZERO);
-    }
-    split_take(dividend, stakes::take(state, hotkey).unwrap_or(stakes::DEFAULT_TAKE))
+/// Counts a `payment` for a hotkey's collateral, which may hold back some of `own`, the owner's part. Stakes what it
+/// holds back, and returns the rest of `own`.
+fn without_collateral(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    hotkey: &AccountId,
+    payment: Alpha,
+    own: Alpha,
+) -> Alpha {
+    let held = collateral::settle(state, netuid, hotkey, payment, own);
+    pay_hotkey_owner(state, netuid, hotkey, held);
+    own.saturating_sub(held)
 }
 
-/// Pays the take to a hotkey's owner, as stake.
-fn pay_take(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, take: Alpha) {
-    if let Some(coldkey) = stakes::owner(state, hotkey).filter(|_| !take.is_zero()) {
-        stakes::increase(state, netuid, hotkey, &coldkey, take);
+/// Pays a hotkey's owner, as stake with that hotkey.
+fn pay_hotkey_owner(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, amount: Alpha) {
+    if let Some(coldkey) = stakes::owner(state, hotkey).filter(|_| !amount.is_zero()) {
+        stakes::increase(state, netuid, hotkey, &coldkey, amount);
+    }
+}
+
+/// Adds a reward to a coldkey's stake. Null consensus pays thousands of miners, so there a hotkey's only staker needs no
+/// new shares.
+fn stake_reward(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    hotkey: &AccountId,
+    coldkey: &AccountId,
+    amount: Alpha,
+) {
+    let is_only_staker = || {
+        let pool = stakes::share_pool(state, netuid, hotkey);
+        !pool.is_spent() && stakes::share(state, netuid, hotkey, coldkey) == pool.denominator
+    };
+
+    if !old_rules::dividends::always_buys_shares(state)
+        && hooks::has_null_consensus(state, netuid)
+        && is_only_staker()
+    {
+        stakes::distribute(state, netuid, hotkey, amount);
+    } else {
+        stakes::increase(state, netuid, hotkey, coldkey, amount);
     }
 }

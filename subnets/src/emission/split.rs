@@ -13,6 +13,7 @@
 //! true while the moving prices of the subnets add up to more than 1.
 
 use ruint::aliases::U256;
+use std::cmp::Reverse;
 
 use super::Accrual;
 use crate::{amount::Alpha, fixed::U96F32};
@@ -105,11 +106,45 @@ impl Split {
         Ok(())
     }
 
-    /// Divides the alpha of a block. Each amount is rounded down, so a few base units go to nobody.
+    /// Divides the alpha of a block, to the last unit.
     ///
     /// `root_baseline` must be computed after this emission was added to the issuance, and after what the split
     /// recycles was taken off it. `root_sells` comes from [`super::root_sells`].
     pub fn divide(&self, emission: Alpha, root_baseline: U96F32, root_sells: bool) -> Divided {
+        let [burned, recycled, owner, validators, server] = self.amounts(emission);
+
+        // Root's stakers are paid out of the validators' part.
+        let root = if self.validator <= as_part(root_baseline) {
+            validators
+        } else {
+            Alpha::new(U96F32::from_int(emission.units()).mul(root_baseline).to_u64()).min(validators)
+        };
+
+        // While root does not sell, its alpha is recycled instead.
+        let accrual = Accrual {
+            owner,
+            server,
+            validator: validators.saturating_sub(root),
+            root: if root_sells { root } else { Alpha::ZERO },
+            recycled: if root_sells { Alpha::ZERO } else { root },
+        };
+        Divided { burned, recycled, accrual }
+    }
+
+    /// The alpha that the split recycles of `emission`.
+    pub fn recycled(&self, emission: Alpha) -> Alpha {
+        let [_, recycled, ..] = self.amounts(emission);
+        recycled
+    }
+
+    /// The alpha of each part, in the order of [`Split::parts`].
+    fn amounts(&self, emission: Alpha) -> [Alpha; 5] {
+        let amounts = largest_remainder(emission.units(), &self.parts().map(u128::from));
+        std::array::from_fn(|part| Alpha::new(amounts[part]))
+    }
+
+    /// [`Split::divide`] under runtime 495: each amount is rounded down, so a few base units go to nobody.
+    pub fn divide_rounding_down(&self, emission: Alpha, root_baseline: U96F32, root_sells: bool) -> Divided {
         let all = U96F32::from_int(emission.units());
         let [burned, recycled, owner, validators, server] = self.parts().map(|part| all.mul(fraction(part)));
 
@@ -129,8 +164,8 @@ impl Split {
         Divided { burned: round_down(burned), recycled: round_down(recycled), accrual }
     }
 
-    /// The alpha that the split recycles of `emission`.
-    pub fn recycled(&self, emission: Alpha) -> Alpha {
+    /// [`Split::recycled`] under runtime 495.
+    pub fn recycled_rounding_down(&self, emission: Alpha) -> Alpha {
         Alpha::new(U96F32::from_int(emission.units()).mul(fraction(self.recycle)).to_u64())
     }
 }
@@ -173,6 +208,35 @@ pub fn apportion(budget: u64, shares: &[u128]) -> Vec<u64> {
         let due: u64 = (U256::from(budget) * running / total).saturating_to();
         amounts.push(due - given);
         given = due;
+    }
+    amounts
+}
+
+/// Divides `budget` in proportion to `shares`, so that nothing is left over. All get 0 if all shares are 0.
+///
+/// Each amount is rounded down. The spare units go to the largest remainders; in a tie, to the larger share, and then
+/// to the earlier one.
+///
+/// ```
+/// assert_eq!(taonet_subnets::emission::split::largest_remainder(10, &[1, 0, 1, 1]), [4, 0, 3, 3]);
+/// ```
+pub fn largest_remainder(budget: u64, shares: &[u128]) -> Vec<u64> {
+    let total: U256 = shares.iter().map(|share| U256::from(*share)).sum();
+    let mut amounts = vec![0; shares.len()];
+    let mut spare = budget;
+    let mut remainders = Vec::new();
+
+    // Skipping zero shares also avoids a division by a `total` of zero.
+    for (index, &share) in shares.iter().enumerate().filter(|(_, share)| **share > 0) {
+        let (amount, remainder) = (U256::from(budget) * U256::from(share)).div_rem(total);
+        amounts[index] = amount.saturating_to();
+        spare -= amounts[index];
+        remainders.push((Reverse(remainder), Reverse(share), index));
+    }
+
+    remainders.sort_unstable();
+    for (_, (.., index)) in (0..spare).zip(remainders) {
+        amounts[index] += 1;
     }
     amounts
 }
@@ -260,7 +324,7 @@ mod tests {
             }
         }
         let capped = accrual(split(0, percent(1)));
-        assert_eq!((capped.validator, capped.root), (Alpha::ZERO, Alpha::new(9_999_999)));
+        assert_eq!((capped.validator, capped.root), (Alpha::ZERO, Alpha::new(10_000_000)));
     }
 
     proptest! {
@@ -274,7 +338,7 @@ mod tests {
             let Divided { burned, recycled, accrual } = split.divide(emission, U96F32::from_bits(baseline), sells);
             let Accrual { owner, server, validator, root, recycled: unsold } = accrual;
             let sum: u64 = [burned, recycled, owner, server, validator, root, unsold].map(Alpha::units).iter().sum();
-            prop_assert!(sum <= emission.units() && emission.units() - sum <= 7);
+            prop_assert_eq!(sum, emission.units());
             prop_assert_eq!(recycled, split.recycled(emission));
         }
 
@@ -282,10 +346,17 @@ mod tests {
         fn a_budget_is_used_up(
             budget: u64, shares in prop::collection::vec(prop_oneof![Just(0), any::<u128>()], 0..9),
         ) {
-            let amounts = apportion(budget, &shares);
-            let expected = if shares.iter().any(|share| *share > 0) { budget } else { 0 };
-            prop_assert_eq!(amounts.iter().sum::<u64>(), expected);
-            prop_assert!(shares.iter().zip(amounts).all(|(share, amount)| *share > 0 || amount == 0));
+            for amounts in [apportion(budget, &shares), largest_remainder(budget, &shares)] {
+                let expected = if shares.iter().any(|share| *share > 0) { budget } else { 0 };
+                prop_assert_eq!(amounts.iter().sum::<u64>(), expected);
+                prop_assert!(shares.iter().zip(amounts).all(|(share, amount)| *share > 0 || amount == 0));
+            }
         }
+    }
+
+    #[test]
+    fn spare_units_go_to_the_largest_remainder_and_then_to_the_larger_share() {
+        assert_eq!(largest_remainder(3, &[6, 1, 3]), [2, 0, 1]);
+        assert_eq!(largest_remainder(2, &[1, 3]), [0, 2]);
     }
 }

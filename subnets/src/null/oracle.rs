@@ -65,6 +65,7 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, budgets: Budgets) 
         emission: uids().map(|i| mined[i] + validated[i]).collect(),
         server_emission: mined,
         validator_emission: validated,
+        ..Output::default()
     }
 }
 

@@ -131,6 +131,8 @@ pub struct Output {
     pub consensus: Vec<u16>,
     /// The share of the miners' payment.
     pub incentive: Vec<u16>,
+    /// The same with all its fraction bits, by which a budget for miners is divided.
+    pub exact_incentive: Vec<I32F32>,
     /// The share of the validators' payment.
     pub dividends: Vec<u16>,
     /// The sum of a validator's weights after they are clipped to the consensus.

@@ -2,9 +2,7 @@
 //! its own epoch, and the results are added up into one payment.
 //!
 //! For a subnet with Yuma consensus, the chain's `ledger/epochs.rs` calls `funded_epochs`. That function builds
-//! on `epochs_with`, which splits the emission, runs each mechanism and adds up the outputs. The chain chooses
-//! `Rounding::Down` if the subnet has the default emission split and half of the pending alpha is for miners, unless
-//! older rules of the network pay exact budgets. Otherwise it chooses `Rounding::Exact`.
+//! on `epochs_with`, which splits the emission, runs each mechanism and adds up the outputs.
 //!
 //! In an `Output`, `server_emission` is what each neuron earns as a miner, and `validator_emission` is what it earns as
 //! a validator.
@@ -67,7 +65,7 @@ pub struct Combined {
     pub parts: Vec<u64>,
     /// The incentive of each mechanism, by UID.
     pub incentive: Vec<Vec<u16>>,
-    /// The totals over all mechanisms; `incentive` is empty here.
+    /// The totals over all mechanisms; `incentive` and `exact_incentive` are empty here.
     pub total: Output,
 }
 
@@ -118,13 +116,17 @@ pub fn epochs_with(
 /// How an epoch with a budget for miners rounds its amounts (emission.md section 8.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rounding {
-    /// The amounts add up to the budgets.
+    /// The miners' amounts add up to their budget. Dividends and `emission` are those of an epoch without budgets: they
+    /// only serve as proportions and for pruning.
+    MinersExact,
+    /// Under runtime 495: all amounts add up to the budgets.
     Exact,
-    /// Each amount is rounded down, as in an epoch without budgets. The miners' budget must be half of the emission.
+    /// Under runtime 495: each amount is rounded down, as in an epoch without budgets. The miners' budget must be half
+    /// of the emission.
     Down,
 }
 
-/// Like [`epochs_with`], but miners get `miners` of the emission, as in runtime 495. Without that budget they get half.
+/// Like [`epochs_with`], but miners get `miners` of the emission. Without that budget they get half.
 /// The miners of a mechanism in which nobody has an incentive get nothing.
 pub fn funded_epochs(
     count: usize,
@@ -136,7 +138,35 @@ pub fn funded_epochs(
     let Some(miners) = miners else { return epochs_with(count, split, emission, run) };
 
     let budgets = split_emission(miners, capped_count(count), split);
-    epochs_with(count, split, emission, |mechanism, part| {
+    if rounding != Rounding::MinersExact {
+        return funded_epochs_of_495(&budgets, split, emission, rounding, run);
+    }
+
+    let mut emitted = Vec::new();
+    let mut combined = epochs_with(count, split, emission, |mechanism, part| {
+        let mut output = run(mechanism, part);
+        merge(&mut emitted, &output.emission, u64::saturating_add);
+
+        // `apportion` divides a budget in proportion to the shares, and hands out the rounding remainder too.
+        let shares = output.exact_incentive.iter().map(|share| share.to_bits().unsigned_abs().into());
+        output.server_emission = apportion(budgets[mechanism], &Vec::from_iter(shares));
+        output
+    });
+
+    // Each mechanism has already emitted only its own part, so these amounts are added without weighting.
+    combined.total.emission = emitted;
+    combined
+}
+
+/// [`funded_epochs`] under runtime 495. `budgets` has the miners' budget in each mechanism.
+fn funded_epochs_of_495(
+    budgets: &[u64],
+    split: Option<&[u16]>,
+    emission: u64,
+    rounding: Rounding,
+    mut run: impl FnMut(usize, u64) -> Output,
+) -> Combined {
+    epochs_with(budgets.len(), split, emission, |mechanism, part| {
         // Run the epoch with an emission of 2^32. Its amounts are then the shares, with all of their fraction bits.
         let mut output = run(mechanism, 1 << 32);
 
@@ -152,7 +182,6 @@ pub fn funded_epochs(
         }
 
         // Divide the miners' budget exactly. The validators share whatever the miners have not got.
-        // `apportion` divides a budget in proportion to the shares, and hands out the rounding remainder too.
         let divide = |budget, shares: &[u64]| {
             apportion(budget, &Vec::from_iter(shares.iter().map(|&share| share.into())))
         };
@@ -254,6 +283,21 @@ mod tests {
         let shares: [&[u64]; 2] = [&[160_509_456, 361_419_879, 3_050_653], &[1 << 31]];
         let amounts = paid(295_201_647_183, 147_600_823_680, Rounding::Down, shares);
         assert_eq!(amounts, [11_032_134_247, 24_841_107_336, 209_677_450]);
+    }
+
+    #[test]
+    fn the_stored_emission_ignores_the_split_and_is_the_sum_of_the_mechanisms() {
+        let third = crate::fixed::I32F32::from_ratio(1, 3);
+        let run = |_, part: u64| Output {
+            exact_incentive: vec![third; 3],
+            validator_emission: vec![part / 2, 0, 0],
+            emission: vec![part / 2 + part / 6, part / 6, part / 6],
+            ..Output::default()
+        };
+        let total = funded_epochs(2, None, 1_200, (Some(200), Rounding::MinersExact), run).total;
+        assert_eq!(total.server_emission, [66, 66, 68]);
+        assert_eq!(total.validator_emission, [600, 0, 0]);
+        assert_eq!(total.emission, [800, 200, 200]);
     }
 
     #[test]

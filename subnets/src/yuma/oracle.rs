@@ -112,6 +112,7 @@ pub fn epoch_in_steps(
         stake_weight: stake.mapv(to_u16).to_vec(),
         consensus: consensus.mapv(to_u16).to_vec(),
         incentive: incentive.mapv(to_u16).to_vec(),
+        exact_incentive: incentive.to_vec(),
         dividends: dividends.mapv(to_u16).to_vec(),
         validator_trust: validator_trust.mapv(to_u16).to_vec(),
         validator_permit: new_permit.to_vec(),

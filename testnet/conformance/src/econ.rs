@@ -35,8 +35,8 @@ use taonet_subnets::{
     emission::{
         self, Candidate, FlowAverages, FlowRule, InjectionRule, ShareRule, TermsInput,
         dividends::{
-            ChildTerms, Earned, HotkeyStake, Parent, miner_burned, self_contribution, share_with_parents,
-            split_by_stake, split_take,
+            ChildTerms, Earned, HotkeyStake, miner_burned,
+            old::{Parent, self_contribution, share_with_parents, split_by_stake, split_take},
         },
         flow_shares as shares_by_flow, root_proportion, tao_weight, terms,
     },

@@ -364,7 +364,9 @@ fn payments(after: &Metagraph, payout: &Payout, names: &Names) -> Vec<answers::P
                 Payment::Stakers => "dividends",
                 Payment::RootStakers => "root_dividends",
                 Payment::Withheld { recycled: false } => "burned",
-                Payment::Withheld { recycled: true } | Payment::RootRecycled => "recycled",
+                Payment::Withheld { recycled: true } | Payment::RootRecycled | Payment::Recycled => {
+                    "recycled"
+                }
             };
             rows.push(answers::Payment {
                 epoch: after.epochs,

@@ -41,6 +41,7 @@ const AROUND: &str = "
     genesis/fork/restore.rs: baskets burned collateral liquid null suspension
     genesis/localnet.rs: evm
     genesis/mod.rs: substrate
+    old_rules/dividends.rs: collateral
     old_rules/hotkey_swaps.rs: baskets collateral swaps
     old_rules/weights.rs: null
     query/keys.rs: protection swaps

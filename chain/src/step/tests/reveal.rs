@@ -11,14 +11,11 @@ use crate::{
         locks, neurons, params, stakes, subnets,
     },
     memory::MemoryChain,
+    old_rules::dividends::{Shared, share},
     params::Param,
     query,
     state::Overlay,
-    step::{
-        StepEvent,
-        epochs::change_owner,
-        payout::{Shared, share},
-    },
+    step::{StepEvent, epochs::change_owner},
     testing::{account, body, chain, change, dev_state, key, signed},
 };
 use taonet_subnets::{amount::Alpha, fixed::U64F64, yuma::submission::WeightsPayload};

@@ -56,7 +56,7 @@ fn recycled_by_epoch(events: &[StepEvent], subnet: u16) -> u64 {
         | StepEvent::Paid {
             netuid,
             amount,
-            payment: Payment::RootRecycled | Payment::Withheld { recycled: true },
+            payment: Payment::RootRecycled | Payment::Recycled | Payment::Withheld { recycled: true },
             ..
         } if *netuid == subnet => amount.units(),
         _ => 0,

@@ -24,6 +24,7 @@ use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Event,
     ledger::{added_params, identities, stakes, subnets},
+    params::changes::Change,
     state::StateRead,
     step::{Payment, StepEvent},
 };
@@ -90,8 +91,14 @@ pub fn epoch(
     for event in &trace.step_events {
         add_step_event(event, &mut epoch, ran, names);
     }
-    // Without an owner's split, as under runtime 425, the consensus gives miners half of the epoch's alpha.
-    add_unpaid(&mut epoch, idle, !added_params::runtime(before).owner_split)?;
+    // Without an owner's split, as under runtime 425, the consensus gives miners half of the epoch's alpha. Newer
+    // runtimes than 495 recycle what nobody earns, so their payments add up by themselves.
+    let runtime = added_params::runtime(before);
+    let pays_half = !runtime.owner_split;
+    if !runtime.has_change(Change::DividendsBySource) {
+        epoch.unearned = unearned(&epoch, idle, pays_half);
+    }
+    add_unpaid(&mut epoch, pays_half)?;
 
     // Complete the neurons.
     for mechanism in 0..epoch.mechanisms.len() {
@@ -186,6 +193,7 @@ fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
         Payment::RootTake => (paid_as::ROOT_TAKE, &mut sums.takes),
         Payment::RootStakers => (paid_as::ROOT_STAKERS, &mut sums.root),
         Payment::RootRecycled => (paid_as::ROOT_RECYCLED, &mut sums.withheld),
+        Payment::Recycled => (paid_as::RECYCLED, &mut sums.withheld),
     }
 }
 
@@ -280,10 +288,9 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
     .collect()
 }
 
-/// Fills in the alpha that nobody earned, and the rounding remainder (`dust`). `idle` is the alpha of mechanisms in
-/// which no miner earned anything. `pays_half` says that the runtime gives miners half, whatever was set aside.
-fn add_unpaid(epoch: &mut Epoch, idle: u64, pays_half: bool) -> Result<(), ExplainError> {
-    epoch.unearned = unearned(epoch, idle, pays_half);
+/// Adds up the alpha that nobody earned, and fills in the rounding remainder (`dust`). `pays_half` says that the runtime
+/// gives miners half, whatever was set aside.
+fn add_unpaid(epoch: &mut Epoch, pays_half: bool) -> Result<(), ExplainError> {
     epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
 
     let Sums { owner, miners, withheld, takes, stakers, root, unearned, .. } = epoch.sums;
@@ -311,7 +318,8 @@ fn add_unpaid(epoch: &mut Epoch, idle: u64, pays_half: bool) -> Result<(), Expla
     Ok(())
 }
 
-/// The alpha that was set aside and that nobody could earn, by reason. The arguments are those of [`add_unpaid`].
+/// The alpha that was set aside and that nobody could earn, by reason. `idle` is the alpha of mechanisms in which
+/// no miner earned anything, and `pays_half` is as for [`add_unpaid`].
 fn unearned(epoch: &Epoch, idle: u64, pays_half: bool) -> Vec<Unearned> {
     let PendingAlpha { miners, validators, root, owner } = epoch.pending;
     let mined: u64 = epoch.neurons.iter().map(|neuron| neuron.mined).sum();

@@ -10,6 +10,8 @@ pub(crate) const ROOT_TAKE: &str = "take of root dividends";
 pub(crate) const ROOT_STAKERS: &str = "root dividends to claim";
 /// Destroys root's part of an epoch. `Sums::withheld` includes it.
 pub(crate) const ROOT_RECYCLED: &str = "root dividends recycled";
+/// Destroys any other alpha that nobody has earned. `Sums::withheld` includes it.
+pub(crate) const RECYCLED: &str = "unearned and recycled";
 
 /// The payments into which a validator's dividends are divided.
 pub(crate) const DIVIDENDS: [&str; 4] = [TAKE, STAKERS, ROOT_TAKE, ROOT_STAKERS];

@@ -92,10 +92,16 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         word: "withheld",
         title: "Withheld",
         sum: |sums| sums.withheld,
-        reasons: &[paid_as::WITHHELD_RECYCLED, paid_as::WITHHELD_BURNED, paid_as::ROOT_RECYCLED],
+        reasons: &[
+            paid_as::WITHHELD_RECYCLED,
+            paid_as::WITHHELD_BURNED,
+            paid_as::ROOT_RECYCLED,
+            paid_as::RECYCLED,
+        ],
         role: None,
-        rule: "the subnet's owner cannot mine: the incentive of its hotkeys is burned or recycled. Under runtime \
-               495, root's part is recycled if no hotkey with a UID on root earns root dividends",
+        rule: "the subnet's owner cannot mine: the incentive of its hotkeys is burned or recycled. From runtime \
+               495 on, root's part is recycled if no hotkey with a UID on root earns root dividends, and from 608 on \
+               so is any other alpha that nobody earns",
     },
     PaymentKind {
         word: "unearned",

@@ -12,7 +12,10 @@ use taonet_subnets::{
     claims::{auto_claim_indices, credit, owed, watermark_after_stake},
     emission::{
         Candidate, InjectionRule, ShareRule, TermsInput,
-        dividends::{ChildTerms, HotkeyStake, Parent, self_contribution, share_with_parents, split_take},
+        dividends::{
+            ChildTerms, HotkeyStake,
+            old::{Parent, self_contribution, share_with_parents, split_take},
+        },
         emissions,
         gate::Gate,
         root_proportion, root_sells,
@@ -143,7 +146,8 @@ fn an_older_subnet_gets_less_liquidity_and_more_chain_buys() -> Result<(), PoolE
 
     // The block's alpha is divided by the root proportion of the grown issuance.
     let grown = Alpha::whole(1_500_001).saturating_add(alpha_in);
-    let parts = Split::DEFAULT.divide(Alpha::whole(1), root_baseline(proportion(grown)), true).accrual;
+    let parts =
+        Split::DEFAULT.divide_rounding_down(Alpha::whole(1), root_baseline(proportion(grown)), true).accrual;
     let parts = [parts.owner, parts.server, parts.validator, parts.root].map(Alpha::units);
     assert_eq!(parts, [179_995_422, 410_002_288, 339_631_932, 70_370_356]);
     Ok(())
