@@ -684,6 +684,11 @@ call_errors! {
         "To extend it, use `taonet safe-mode enter`.";
     1157 SafeModeIsOff NotFound "Safe mode is off already. The SDK sees `SafeMode.Exited`."
         "Nothing to do.";
+
+    1200 InsufficientInputAmount InsufficientLiquidity "The trade would pay out zero."
+        "Use a larger amount.";
+    1201 InvalidPoolLiquidityTaxBps InvalidArgument "The tax on pools is above 50 % a year."
+        "Choose a value of at most 5000.";
 }
 
 impl CallError {

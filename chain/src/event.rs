@@ -199,6 +199,8 @@ events! {
     IncentiveAlphaEmittedToMiners { netuid: u16, amounts: Vec<Alpha> } = 73,
     /// The subnet's owner requested an early epoch.
     EpochTriggered { netuid: u16, by: AccountId, fires_at: u64 } = 74,
+    /// A subnet's pool has paid this tax since the subnet's last epoch.
+    PoolLiquidityTaxed { netuid: u16, start_block: u64, end_block: u64, tao_burned: Tao, alpha_burned: Alpha } = 75,
 
     /// A parameter of a subnet was set. If `netuid` is `None`, the parameter belongs to the network.
     ParamSet {

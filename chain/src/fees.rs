@@ -242,7 +242,7 @@ pub(crate) fn stake_that_can_pay(
     }
 
     // The sale must bring some TAO, and must stay within the highest fee that the signer may pay.
-    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, 0).ok()?;
+    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, pools::pricing_with_fee(state, 0)).ok()?;
     let is_allowed =
         restrictions::worth_of_fee(state, body, netuid, alpha) <= restrictions::max_fee(state, now, body);
     if !is_allowed || sale.paid_out.is_zero() {

@@ -298,6 +298,8 @@ pub enum Unit {
     EpochConsensus,
     /// A rule that says which epoch's consensus liquid alpha uses.
     LiquidConsensus,
+    /// A rule that says what becomes of destroyed TAO.
+    RemovalRule,
 }
 
 impl Unit {
@@ -323,7 +325,8 @@ impl Unit {
             | Unit::RegistrationRule
             | Unit::PayoutRule
             | Unit::EpochConsensus
-            | Unit::LiquidConsensus => "name of a rule",
+            | Unit::LiquidConsensus
+            | Unit::RemovalRule => "name of a rule",
         }
     }
 
@@ -336,6 +339,7 @@ impl Unit {
             Unit::PayoutRule => rules::Payout::NAMES,
             Unit::EpochConsensus => rules::EpochConsensus::NAMES,
             Unit::LiquidConsensus => rules::LiquidConsensus::NAMES,
+            Unit::RemovalRule => rules::Removal::NAMES,
             _ => &[],
         }
     }

@@ -9,12 +9,15 @@
 //!    (`coinbase`).
 //! 5. The step finds the subnets whose epoch is due, and takes the alpha that they have set aside (`epochs`). Then
 //!    these epochs run one by one and pay out that alpha (`payout`).
-//! 6. The moving prices are updated. This comes after the emission, so step 4 uses the moving prices of the previous
+//! 6. The waiting root dividends of one hotkey enter its basket.
+//! 7. The pools pay their tax, if there is one.
+//! 8. The moving prices are updated. This comes after the emission, so step 4 uses the moving prices of the previous
 //!    block.
-//! 7. On subnets whose epoch was due, requested changes of child keys take effect if their cool-down is over.
-//! 8. The parent block's hash selects a few coldkeys, and their root dividends are claimed. Under runtime 495, the
-//!    waiting root dividends of one hotkey enter its basket instead.
-//! 9. The extensions do their work ([`hooks`]).
+//! 9. On subnets whose epoch was due, requested changes of child keys take effect if their cool-down is over.
+//! 10. The extensions do their work ([`hooks`]).
+//!
+//! Before runtime 608, step 6 follows step 9. Runtime 425 has no baskets: there the parent block's hash selects a few
+//! coldkeys, and their root dividends are claimed.
 //!
 //! Then the timelocked fields of commitments that are due are decrypted (`timelocks`). That needs the block's
 //! timestamp, which the step itself does not know.
@@ -37,7 +40,7 @@ use crate::{
     ledger::{
         added_params, blocks, children, claims, emission,
         epochs::{self as ledger_epochs, EpochFunction},
-        issuance, params,
+        issuance, params, pool_tax,
         registration::{burn_rule, forget_old_work},
         subnets::{self, Pending, ROOT, SubnetState},
     },
@@ -52,7 +55,7 @@ use taonet_subnets::{
     emission::{root_proportion, tao_weight},
     fixed::I96F32,
     halving::block_emission,
-    pool::{Averaging, moving_price},
+    pool::{Averaging, moving_price, tax_per_block},
     registration::{
         decay_factor,
         historic::{IntervalRule, Prices},
@@ -98,6 +101,7 @@ pub fn step_observed(
     epoch: &EpochFunction<'_>,
     observer: &mut dyn StepObserver,
 ) -> Vec<Event> {
+    blocks::begin(state, block.number);
     let mut events = continue_dissolution(state);
     let network = params::network(state);
     let mut live = load(state);
@@ -130,6 +134,18 @@ pub fn step_observed(
         events.extend(pay_out(state, &mut live, due, block.number, epoch, observer));
     }
 
+    // Stakers on root earn dividends from every subnet. Each block settles a few of them, which trades with the pools.
+    let settles_last = old_rules::pools::settles_last(state);
+    if !settles_last {
+        store(state, &live);
+        events.extend(settle_root_dividends(state, block, &network, observer));
+        for (live, (_, subnet)) in live.iter_mut().zip(subnets::states(state)) {
+            live.subnet = subnet;
+        }
+    }
+
+    tax_pools(state, &mut live, block.number, observer);
+
     // The moving prices decide how the TAO of the next block is shared.
     update_moving_prices(state, &mut live, &network, block.number);
     store(state, &live);
@@ -142,14 +158,45 @@ pub fn step_observed(
         }
     }
 
-    // Stakers on root earn dividends from every subnet. Each block settles a few of them.
-    events.extend(match hooks::settle_root_dividends(state) {
-        Some(settled) => settled,
-        None => claim_automatically(state, &block.parent_hash, network.num_root_claims, observer),
-    });
+    if settles_last {
+        events.extend(settle_root_dividends(state, block, &network, observer));
+    }
 
     events.extend(hooks::end_step(state, block));
     events
+}
+
+fn settle_root_dividends(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    network: &NetworkParams,
+    observer: &mut dyn StepObserver,
+) -> Vec<Event> {
+    hooks::settle_root_dividends(state)
+        .unwrap_or_else(|| claim_automatically(state, &block.parent_hash, network.num_root_claims, observer))
+}
+
+/// Takes the tax from every pool, except root's and those that are being dissolved.
+fn tax_pools(
+    state: &mut Overlay<'_>,
+    live: &mut [LoadedSubnet],
+    block: u64,
+    observer: &mut dyn StepObserver,
+) {
+    let yearly_bps = added_params::network(state).pool_liquidity_tax_bps;
+    if yearly_bps == 0 {
+        return;
+    }
+
+    let fraction = tax_per_block(yearly_bps);
+    for LoadedSubnet { netuid, subnet, .. } in live {
+        if *netuid != ROOT
+            && !subnets::is_dissolving(state, *netuid)
+            && let Some((tao, alpha)) = pool_tax::collect(state, *netuid, &mut subnet.pool, fraction, block)
+        {
+            observer.note(StepEvent::Taxed { netuid: *netuid, tao, alpha });
+        }
+    }
 }
 
 /// Runs the epochs that are due. Each entry of `due` is a netuid, and the alpha that the subnet has set aside.
@@ -222,7 +269,15 @@ fn update_moving_prices(
         added_params::runtime(state).reservoirs && !old_rules::block_step::ignores_reservoirs(state);
     let reservoirs = if counts_reservoirs { emission::reservoirs(state) } else { BTreeMap::new() };
 
-    for LoadedSubnet { netuid, params, subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
+    let moves_when_idle = !old_rules::pools::freezes_idle_prices(state);
+    for live in live {
+        let emits = live.is_eligible();
+        let LoadedSubnet { netuid, params, subnet, .. } = live;
+        let is_started = *netuid != ROOT && subnet.first_emission_block.is_some();
+        if !(emits || is_started && moves_when_idle) {
+            continue;
+        }
+
         let averaging = Averaging {
             alpha: I96F32::from_bits(network.subnet_moving_alpha.into()),
             halving_blocks: params.ema_price_halving,
@@ -231,9 +286,11 @@ fn update_moving_prices(
         let first = subnet.first_emission_block;
         subnet.moving_price = moving_price(subnet.moving_price, price, averaging, block, first);
 
-        let waiting = reservoirs.get(netuid).map(|reservoir| reservoir.alpha).unwrap_or_default();
-        let issued = subnet.alpha_issuance().saturating_add(waiting);
-        subnet.root_proportion = root_proportion(root_tao, weight, issued);
+        if emits {
+            let waiting = reservoirs.get(netuid).map(|reservoir| reservoir.alpha).unwrap_or_default();
+            let issued = subnet.alpha_issuance().saturating_add(waiting);
+            subnet.root_proportion = root_proportion(root_tao, weight, issued);
+        }
     }
 }
 

@@ -6,7 +6,7 @@ use criterion::{Criterion, criterion_group, criterion_main};
 use taonet_subnets::amount::{Alpha, Tao};
 use taonet_subnets::emission::{Candidate, ShareRule, emissions};
 use taonet_subnets::fixed::{I96F32, U64F64};
-use taonet_subnets::pool::{DEFAULT_BUY_LIMIT, Pool, QuoteWeight, Side, WEIGHT_SCALE};
+use taonet_subnets::pool::{DEFAULT_BUY_LIMIT, Pool, Pricing, QuoteWeight, Side, WEIGHT_SCALE};
 use taonet_subnets::registration::decay_factor;
 use taonet_subnets::share_pool::{SafeFloat, SharePool};
 
@@ -22,12 +22,15 @@ fn swaps(criterion: &mut Criterion) {
     for (name, weight) in [("equal weights", half), ("weights after injections", half + 187_499_882_812)] {
         let pool = pool(weight);
         group.bench_function(name, |bencher| {
-            bencher.iter(|| black_box(pool).quote_buy(black_box(Tao::whole(10)), DEFAULT_BUY_LIMIT, 33));
+            bencher.iter(|| {
+                black_box(pool).quote_buy(black_box(Tao::whole(10)), DEFAULT_BUY_LIMIT, Pricing::new(33))
+            });
         });
     }
     let pool = pool(half);
     group.bench_function("up to a price limit", |bencher| {
-        bencher.iter(|| black_box(pool).quote_buy(black_box(Tao::whole(50_000)), 55_000_000, 33));
+        bencher
+            .iter(|| black_box(pool).quote_buy(black_box(Tao::whole(50_000)), 55_000_000, Pricing::new(33)));
     });
     group.finish();
 }

@@ -90,9 +90,18 @@ impl Charge {
 
     /// The part of the bought alpha that is locked.
     pub fn locked_part(self, bought: Alpha) -> Alpha {
-        let product = u128::from(bought.units()) * u128::from(self.top_up.units());
-        // The cast is lossless, because the result is at most `bought`.
-        Alpha::new(product.checked_div(self.total().units().into()).unwrap_or(0) as u64)
+        Alpha::new(self.top_up_share(bought.units()))
+    }
+
+    /// The part of the TAO that has entered the pool which bought the collateral.
+    pub fn locked_payment(self, paid_in: Tao) -> Tao {
+        Tao::new(self.top_up_share(paid_in.units()))
+    }
+
+    fn top_up_share(self, amount: u64) -> u64 {
+        let product = u128::from(amount) * u128::from(self.top_up.units());
+        // The cast is lossless, because the result is at most `amount`.
+        product.checked_div(self.total().units().into()).unwrap_or(0) as u64
     }
 }
 

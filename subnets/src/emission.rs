@@ -20,6 +20,7 @@
 
 pub mod dividends;
 pub mod gate;
+pub mod maturity;
 pub mod split;
 
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -52,11 +53,11 @@ fn fraction_of_u16(parts: u16) -> U96F32 {
 /// How the TAO of a block is shared among subnets. The variants are Bittensor's current rule and its two predecessors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ShareRule {
-    /// In proportion to the moving price. In force from February to autumn 2025.
+    /// In proportion to the moving price. In force from February to autumn 2025, and again under runtime 608.
     Price,
     /// In proportion to the net flow of TAO into the subnet. In force from November 2025 to June 2026.
     Flow(FlowRule),
-    /// In proportion to `moving_price * (1 - miner_burned)`; see [`Candidate`]. In force since 22 June 2026.
+    /// In proportion to `moving_price * (1 - miner_burned)`; see [`Candidate`]. In force under runtimes 425 and 495.
     #[default]
     PriceAndMiners,
 }
@@ -68,6 +69,8 @@ pub struct Candidate {
     pub mechanism: Mechanism,
     /// The moving price of its alpha.
     pub moving_price: I96F32,
+    /// The fraction of the moving price that does not count for the share; see [`maturity`].
+    pub discount: U64F64,
     /// The fraction of the last tempo's miner incentive that the subnet owner's keys earned. The chain withholds that
     /// incentive.
     pub miner_burned: U96F32,
@@ -92,9 +95,10 @@ pub fn root_sells(candidates: &[Candidate]) -> bool {
     sum(candidates.iter().map(Candidate::price)) > U64F64::ONE
 }
 
-/// Each subnet's moving price divided by the sum of all moving prices; 0 when the sum is 0.
+/// Each subnet's discounted moving price divided by the sum of them all; 0 when the sum is 0.
 pub fn price_shares(candidates: &[Candidate]) -> Vec<U64F64> {
-    in_proportion(candidates.iter().map(Candidate::price).collect())
+    let discounted = |subnet: &Candidate| subnet.price().mul(U64F64::ONE.sub(subnet.discount));
+    in_proportion(candidates.iter().map(discounted).collect())
 }
 
 /// Each subnet's share under `rule`. This function ignores `emission_enabled`, so disabled subnets get a share too.
@@ -405,7 +409,9 @@ mod tests {
 
         assert!(pool.reweigh(Tao::new(6_865_366), Alpha::new(171_634_168)));
         assert_eq!(pool.quote_weight.quote(), 499_999_999_999_991_000);
-        let bought = pool.buy(Tao::new(18_134_633), DEFAULT_BUY_LIMIT, 0).expect("the pool is large");
+        let bought = pool
+            .buy(Tao::new(18_134_633), DEFAULT_BUY_LIMIT, crate::pool::Pricing::before_608(0))
+            .expect("the pool is large");
         assert_eq!(bought.paid_out, Alpha::new(453_365_413));
 
         let grown = Alpha::new(alpha.units() + 171_634_168 + emission.units());

@@ -123,6 +123,7 @@ pub(super) fn register_network(
     added_params::start_subnet(state, netuid);
     create_subnet(state, netuid, &subnet, &values, Pool::new(tao, Alpha::new(alpha)));
     issuance::stake(state, tao);
+    maturity::note_funding(state, netuid, tao);
 
     // The owner hotkey is the first neuron. Root validators lend it their stake weight.
     registration::append(state, netuid, hotkey, now);

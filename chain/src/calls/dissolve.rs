@@ -137,6 +137,7 @@ pub(super) fn dissolve(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
 
     // Baskets sell their holdings now, while the pool still trades and before its TAO is divided.
     let mut events = lifecycle::leave_subnet(state, netuid);
+    events.extend(pool_tax::report(state, netuid));
     if is_too_large {
         start_dissolution(state, netuid);
     } else {
@@ -261,6 +262,7 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     neurons::forget_subnet(state, netuid);
     epochs::forget_subnet(state, netuid);
     emission::forget_subnet(state, netuid);
+    maturity::forget_subnet(state, netuid);
     params::forget_subnet(state, netuid);
     added_params::forget_subnet(state, netuid);
     lifecycle::forget_subnet(state, netuid);

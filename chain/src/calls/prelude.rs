@@ -10,7 +10,8 @@ pub(crate) use crate::{
     ledger::{
         accounts,
         added_params::{self, has_rule},
-        authorities, children, claims, commits, epochs, identities, issuance, locks, neurons, params,
+        authorities, children, claims, commits, epochs, identities, issuance, locks, maturity, neurons,
+        params, pool_tax,
         pools::{self, Position, Terms},
         registration::{self, check_hotkey},
         stakes,
@@ -24,7 +25,7 @@ pub(crate) use crate::{
 pub(crate) use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::U64F64,
-    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool},
+    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, Pricing},
 };
 
 /// The upper limit on a subnet's `max_allowed_uids * mechanism_count` under Yuma. It bounds the work of an epoch.

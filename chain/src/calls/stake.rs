@@ -32,11 +32,11 @@ use taonet_subnets::pool::{MAX_INPUT_RATIO, Mechanism, swap_fee};
 /// The most stakes that `unstake_all` and `unstake_all_alpha` try to sell under runtime 495.
 const MAX_UNSTAKED: usize = 16;
 
-/// The pool of a subnet and its fee rate. If the subnet does not exist, returns an empty pool with a price of 1.
-pub(crate) fn market(state: &dyn StateRead, netuid: u16) -> (Pool, u16) {
+/// The pool of a subnet and its pricing. If the subnet does not exist, returns an empty pool with a price of 1.
+pub(crate) fn market(state: &dyn StateRead, netuid: u16) -> (Pool, Pricing) {
     let pool =
         subnets::state_of(state, netuid).map_or(Pool::stable(Tao::ZERO, Alpha::ZERO), |subnet| subnet.pool);
-    (pool, params::subnet(state, netuid).fee_rate)
+    (pool, pools::pricing(state, netuid))
 }
 
 /// Whether `amount` is more than the pool accepts as the input of one trade.
@@ -50,11 +50,11 @@ pub(crate) fn min_stake(state: &dyn StateRead) -> Tao {
 
 /// The minimum amount that `add_stake` accepts on a subnet: the minimum stake plus the pool's fee for staking it.
 pub fn least_stake(state: &dyn StateRead, netuid: u16) -> Tao {
-    let (pool, fee_rate) = market(state, netuid);
+    let (pool, pricing) = market(state, netuid);
     let min_stake = min_stake(state);
-    let fee = match pool.quote_buy(min_stake, DEFAULT_BUY_LIMIT, fee_rate) {
+    let fee = match pool.quote_buy(min_stake, DEFAULT_BUY_LIMIT, pricing) {
         Ok(trade) => trade.fee,
-        Err(_) => Tao::new(swap_fee(min_stake.units(), fee_rate)),
+        Err(_) => Tao::new(swap_fee(min_stake.units(), pricing.fee_rate)),
     };
     min_stake.saturating_add(fee)
 }
@@ -102,13 +102,13 @@ fn check_add(
     limit: Option<Limit>,
 ) -> Result<Tao, CallError> {
     let Position { coldkey, hotkey, netuid } = *position;
-    let (pool, fee_rate) = market(state, netuid);
+    let (pool, pricing) = market(state, netuid);
     let is_too_large = is_too_large(&pool, amount.units(), pool.tao.units());
     ensure(!is_too_large, CallError::InsufficientLiquidity)?;
 
     // The most TAO that can be traded before the price passes the limit.
     let max = match limit {
-        Some(limit) => pool.max_buy(limit.price, fee_rate)?,
+        Some(limit) => pool.max_buy(limit.price, pricing)?,
         None => Tao::MAX,
     };
 
@@ -123,7 +123,7 @@ fn check_add(
     ensure(stakes::owner(state, &hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
 
     // Simulate the trade. It must buy some alpha, and the hotkey's share pool must be able to issue shares for it.
-    let trade = pool.quote_buy(amount, DEFAULT_BUY_LIMIT, fee_rate);
+    let trade = pool.quote_buy(amount, DEFAULT_BUY_LIMIT, pricing);
     let trade = trade.map_err(|_| CallError::InsufficientLiquidity)?;
     ensure(trade.paid_in >= min_stake(state), CallError::AmountTooLow)?;
     ensure(!trade.paid_out.is_zero(), CallError::InsufficientLiquidity)?;
@@ -180,7 +180,7 @@ fn check_remove(
     limit: Option<Limit>,
 ) -> Result<Alpha, CallError> {
     let Position { coldkey, hotkey, netuid } = *position;
-    let (pool, fee_rate) = market(state, netuid);
+    let (pool, pricing) = market(state, netuid);
     let is_started = params::subnet(state, netuid).subtoken_enabled;
     // While a subnet is being dissolved, its TAO belongs to all stakers. A sale would reduce the other stakers'
     // payouts.
@@ -194,7 +194,7 @@ fn check_remove(
 
     // The most alpha that can be sold before the price passes the limit.
     let max = match limit {
-        Some(limit) => pool.max_sell(limit.price, fee_rate)?,
+        Some(limit) => pool.max_sell(limit.price, pricing)?,
         None => Alpha::MAX,
     };
     let may_be_partial = limit.is_none_or(|limit| limit.allow_partial);
@@ -219,8 +219,8 @@ fn check_unstake(
     ensure(stake >= amount, CallError::NotEnoughStakeToWithdraw)?;
 
     // Simulate the sale. It must bring the minimum stake, unless it sells the whole stake.
-    let (pool, fee_rate) = market(state, netuid);
-    let trade = pool.quote_sell(amount, DEFAULT_SELL_LIMIT, fee_rate);
+    let (pool, pricing) = market(state, netuid);
+    let trade = pool.quote_sell(amount, DEFAULT_SELL_LIMIT, pricing);
     let trade = trade.map_err(|_| CallError::InsufficientLiquidity)?;
     ensure(amount == stake || trade.paid_out >= min_stake(state), CallError::AmountTooLow)?;
     ensure(amount <= max, CallError::SlippageTooHigh)?;
@@ -370,6 +370,7 @@ fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha)
     locks::check_available(state, netuid, &coldkey, amount, now)?;
 
     stakes::decrease(state, netuid, &hotkey, &coldkey, amount);
+    pools::note_destroyed(state, netuid, amount);
     Ok(amount)
 }
 

@@ -159,8 +159,8 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
 
     // A move to another subnet begins with a sale, which is simulated here.
     if !request.is_within_subnet() {
-        let (pool, fee_rate) = market(state, from.netuid);
-        let trade = pool.quote_sell(amount, DEFAULT_SELL_LIMIT, fee_rate);
+        let (pool, pricing) = market(state, from.netuid);
+        let trade = pool.quote_sell(amount, DEFAULT_SELL_LIMIT, pricing);
         let trade = trade.map_err(|_| CallError::InsufficientLiquidity)?;
         ensure(trade.paid_out > request.minimum(state), CallError::AmountTooLow)?;
         let may_be_partial = request.limit.is_none_or(|limit| limit.allow_partial);
@@ -194,11 +194,11 @@ fn max_amount(state: &dyn StateRead, request: &Move) -> Result<Alpha, CallError>
         return Ok(Alpha::MAX);
     }
 
-    let (origin, origin_fee) = market(state, request.from.netuid);
-    let (destination, destination_fee) = market(state, request.to.netuid);
+    let (origin, at_origin) = market(state, request.from.netuid);
+    let (destination, at_destination) = market(state, request.to.netuid);
     // The fee rate matters only if one end is root. Then the rate of the other subnet applies.
-    let fee_rate = if destination.mechanism == Mechanism::Stable { origin_fee } else { destination_fee };
-    Ok(max_move(&origin, &destination, limit.price, fee_rate)?)
+    let pricing = if destination.mechanism == Mechanism::Stable { at_origin } else { at_destination };
+    Ok(max_move(&origin, &destination, limit.price, pricing)?)
 }
 
 /// Moves alpha without a trade. The events are `StakeRemoved` and `StakeAdded`, with a fee of 0.

@@ -29,7 +29,7 @@ use crate::{
         issuance, params, subnets,
     },
     old_rules,
-    params::{Param, ParamId, names, runtimes::Runtime},
+    params::{NetworkParams, Param, ParamId, names, rules::Share, runtimes::Runtime},
     state::Overlay,
 };
 use serde::de::DeserializeOwned;
@@ -170,6 +170,13 @@ impl Genesis {
     /// Gives each subnet its split, and restores the emission's stored values. The subnets must be in the state.
     pub(super) fn add_emission(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         emission::set_gate_bar(state, U64F64::from_bits(self.source.gate_bar.get()));
+
+        // The stored default of `share_rule` is that of the older runtimes.
+        let is_named = |name: &String| names::own(name) == ParamId::share_rule.name();
+        if !self.params.keys().any(is_named) && !old_rules::pools::shares_by_miners(state) {
+            let network = NetworkParams { share_rule: Share::Price as u8, ..params::network(state) };
+            params::put_network(state, &network);
+        }
 
         let has_splits = self.runtime().owner_split;
         if has_splits && !names_split(&self.new_subnet) {

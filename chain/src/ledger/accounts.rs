@@ -227,7 +227,7 @@ pub(crate) fn set_balance(state: &mut Overlay<'_>, who: &AccountId, wanted: Tao)
         credit(state, who, new, more);
     } else {
         settle(state, who, new);
-        issuance::destroy(state, old.saturating_sub(new));
+        issuance::unmint(state, old.saturating_sub(new));
     }
     Ok(new)
 }

@@ -4,12 +4,14 @@
 
 use crate::{
     crypto::Hash,
+    old_rules,
     state::{Overlay, StateRead, table::tables},
 };
 
 tables! {
     RECENT_BLOCKS: Table<u8, Hash> = 24, "The hashes of the last 256 blocks, keyed by `height % 256`.";
     SUBSTRATE_HASHES: Table<(), bool> = 26, "Present if the genesis chose block hashes in Substrate's form.";
+    BLOCK_NUMBER: Table<(), u64> = 191, "The number of the newest block.";
 }
 
 /// The number of recent block hashes that the state stores.
@@ -26,6 +28,18 @@ pub(crate) fn remember_parent(state: &mut Overlay<'_>, now: u64, parent: &Hash) 
     if let Some(number) = now.checked_sub(1) {
         RECENT_BLOCKS.put(state, &slot_of(number), parent);
     }
+}
+
+/// Stores the number of the block that begins.
+pub(crate) fn begin(state: &mut Overlay<'_>, now: u64) {
+    if !old_rules::pools::stores_no_block_number(state) {
+        BLOCK_NUMBER.put(state, &(), &now);
+    }
+}
+
+/// The number of the block that is being executed, or else of the last one. It is 0 under runtimes before 608.
+pub(crate) fn number(state: &dyn StateRead) -> u64 {
+    BLOCK_NUMBER.read(state, &())
 }
 
 /// Whether the ids of this network's blocks are [in Substrate's form](crate::extrinsic::header).

@@ -1,7 +1,7 @@
 //! The invariants of the state, which hold after every block (economics.md section 5).
 //!
 //! Rules:
-//! 1. All TAO that exists is in accounts, free or reserved. The total never exceeds the supply cap.
+//! 1. All TAO that has been issued is in accounts, free or reserved, or was burned. The total never exceeds the supply cap.
 //! 2. Every subnet's account holds at least the TAO of its pool and its reservoir. On root, one alpha is one TAO.
 //! 3. A subnet's `alpha_out` is the alpha outside its pool. It covers all alpha that the subnet owes:
 //!    `alpha_out >= staked + pending + unclaimed + protocol_alpha + burned`. There is one exception. If `ck_burn` is
@@ -72,7 +72,7 @@ pub fn violations(state: &dyn StateRead) -> Vec<Violation> {
     found
 }
 
-/// Checks that the issuance is within the cap, and equals the sum of all balances.
+/// Checks that the issuance is within the cap, and equals the sum of all balances and the burned TAO.
 fn issuance_violations(state: &dyn StateRead) -> Vec<Violation> {
     let issued = issuance::issuance(state).total;
     let reserved = accounts::total_reserved(state);
@@ -82,7 +82,7 @@ fn issuance_violations(state: &dyn StateRead) -> Vec<Violation> {
     if issued.units() > MAX_SUPPLY {
         found.push(Violation::AboveCap { issued });
     }
-    if issued != held {
+    if issued != held.saturating_add(issuance::removed(state).burned) {
         found.push(Violation::Issuance { issued, held });
     }
     found

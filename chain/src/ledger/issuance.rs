@@ -3,27 +3,61 @@
 //! Rules:
 //! 1. Minting never raises the issuance above [`MAX_SUPPLY`]. If too much is requested, only the remaining supply is
 //!    minted.
-//! 2. Destroyed (*recycled*) TAO lowers the issuance, so the same amount can be emitted again.
-//! 3. At all times the issuance is the sum of all balances.
+//! 2. `tao_removal_mode` says what becomes of destroyed TAO. *Burned* TAO still counts as issued. *Recycled* TAO lowers
+//!    the issuance, so the same amount can be emitted again. Runtimes before 608 always recycle.
+//! 3. At all times the issuance is the sum of all balances and the burned TAO.
 
-use crate::state::{Overlay, StateRead, movements::Movement, table::tables};
+use super::added_params;
+use crate::{
+    old_rules,
+    params::rules::Removal,
+    state::{Overlay, StateRead, movements::Movement, table::tables},
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_subnets::amount::{MAX_SUPPLY, Tao};
 
 tables! {
     ISSUANCE: Table<(), Issuance> = 10, "How much TAO exists, and how much of it is staked.";
+    REMOVED: Table<(), Removed> = 13, "How much TAO has been burned, and how much recycled.";
 }
 
 /// The totals of TAO.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Issuance {
-    /// All TAO that exists.
+    /// All TAO that has been issued, and not recycled. The halvings and the cap follow this amount.
     pub total: Tao,
     /// The TAO that counts as staked (pools.md section 8). This total includes trading fees, so it differs from the sum
     /// of the pools' TAO reserves.
     pub staked: Tao,
     /// The emission of the last block.
     pub block_emission: Tao,
+}
+
+/// The TAO that has been destroyed. Runtimes before 608 do not count it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Removed {
+    /// The TAO that still counts as issued.
+    pub burned: Tao,
+    /// The TAO that can be emitted again.
+    pub recycled: Tao,
+}
+
+/// The TAO that has been destroyed.
+pub fn removed(state: &dyn StateRead) -> Removed {
+    REMOVED.read(state, &())
+}
+
+/// What becomes of TAO that is destroyed now.
+pub fn removal(state: &dyn StateRead) -> Removal {
+    if old_rules::pools::recycles_all_tao(state) {
+        return Removal::Recycle;
+    }
+    Removal::from_number(added_params::network(state).tao_removal_mode)
+}
+
+/// The TAO in all accounts.
+pub fn in_accounts(state: &dyn StateRead) -> Tao {
+    issuance(state).total.saturating_sub(removed(state).burned)
 }
 
 /// The totals.
@@ -48,8 +82,25 @@ pub(crate) fn mint(state: &mut Overlay<'_>, amount: Tao) -> Tao {
     minted
 }
 
-/// Destroys `amount`, which the caller has taken from an account.
+/// Burns or recycles `amount`, which the caller has taken from an account.
 pub(crate) fn destroy(state: &mut Overlay<'_>, amount: Tao) {
+    if amount.is_zero() || old_rules::pools::recycles_all_tao(state) {
+        return unmint(state, amount);
+    }
+
+    let mut removed = removed(state);
+    match removal(state) {
+        Removal::Burn => removed.burned = removed.burned.saturating_add(amount),
+        Removal::Recycle => {
+            removed.recycled = removed.recycled.saturating_add(amount);
+            unmint(state, amount);
+        }
+    }
+    REMOVED.put(state, &(), &removed);
+}
+
+/// Lowers the issuance by `amount`, which the caller has taken from an account.
+pub(crate) fn unmint(state: &mut Overlay<'_>, amount: Tao) {
     if !amount.is_zero() {
         update(state, |totals| totals.total = totals.total.saturating_sub(amount));
     }

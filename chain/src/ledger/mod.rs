@@ -24,9 +24,11 @@ pub mod identities;
 pub mod invariants;
 pub mod issuance;
 pub mod locks;
+pub mod maturity;
 pub(crate) mod network_kind;
 pub mod neurons;
 pub mod params;
+pub mod pool_tax;
 pub mod pools;
 pub mod registration;
 pub mod stakes;
@@ -73,7 +75,7 @@ modules_with_tables! {
     collateral, liquid, null, work,
     timelocks, params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits,
     stakes, claims, locks, children, channels, authorities, governance, proposals, guards, contracts, added_params,
-    proxies, evm_keys, voting_power, baskets, burned, suspension, emission, records
+    proxies, evm_keys, voting_power, baskets, burned, suspension, emission, records, maturity, pool_tax
 }
 
 #[cfg(test)]

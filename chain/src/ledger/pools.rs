@@ -20,7 +20,7 @@
 
 use super::{
     accounts::{self, subnet_account},
-    claims, issuance, locks, params, stakes,
+    claims, issuance, locks, maturity, params, stakes,
     subnets::{self, ROOT, SubnetState},
 };
 use crate::{
@@ -28,11 +28,12 @@ use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
     event::Event,
+    old_rules,
     state::{Overlay, StateRead},
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
-    pool::{Buy, DEFAULT_SELL_LIMIT, Mechanism, PoolError, Sell},
+    pool::{Buy, DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, Mechanism, PoolError, Pricing, Sell},
 };
 
 impl From<PoolError> for CallError {
@@ -42,6 +43,7 @@ impl From<PoolError> for CallError {
             PoolError::ReservesTooLow => CallError::ReservesTooLow,
             PoolError::PriceLimitExceeded => CallError::PriceLimitExceeded,
             PoolError::InsufficientLiquidity => CallError::InsufficientLiquidity,
+            PoolError::InsufficientInputAmount => CallError::InsufficientInputAmount,
         }
     }
 }
@@ -75,6 +77,19 @@ impl Terms {
     }
 }
 
+/// How a subnet's pool prices a trade that pays its fee.
+pub fn pricing(state: &dyn StateRead, netuid: u16) -> Pricing {
+    pricing_with_fee(state, params::subnet(state, netuid).fee_rate)
+}
+
+/// How a pool prices a trade that pays `fee_rate`.
+pub fn pricing_with_fee(state: &dyn StateRead, fee_rate: u16) -> Pricing {
+    if old_rules::pools::rounds_for_traders(state) {
+        return Pricing::before_608(fee_rate);
+    }
+    Pricing::new(fee_rate)
+}
+
 /// Buys alpha with TAO that is in the subnet's account.
 pub(crate) fn buy(
     state: &mut Overlay<'_>,
@@ -84,7 +99,7 @@ pub(crate) fn buy(
     fee_rate: u16,
 ) -> Result<Buy, CallError> {
     let mut subnet = subnets::state_of(state, netuid).ok_or(CallError::SubnetNotExists)?;
-    let trade = subnet.pool.buy(amount, limit, fee_rate)?;
+    let trade = subnet.pool.buy(amount, limit, pricing_with_fee(state, fee_rate))?;
 
     count_buy(&mut subnet, amount, trade.paid_out);
     subnets::put_state(state, netuid, &subnet);
@@ -107,13 +122,27 @@ pub(crate) fn sell(
     fee_rate: u16,
 ) -> Result<Sell, CallError> {
     let mut subnet = subnets::state_of(state, netuid).ok_or(CallError::SubnetNotExists)?;
-    let trade = subnet.pool.sell(amount, limit, fee_rate)?;
+    let trade = subnet.pool.sell(amount, limit, pricing_with_fee(state, fee_rate))?;
 
     subnet.alpha_out = subnet.alpha_out.saturating_sub(trade.paid_in);
     subnet.volume = subnet.volume.saturating_add(trade.paid_out.units().into());
     subnets::put_state(state, netuid, &subnet);
     issuance::unstake(state, trade.paid_out);
+    maturity::note_sale(state, netuid, trade.paid_out);
     Ok(trade)
+}
+
+/// Notes that a holder has burned or recycled `amount`. For the pool's immature TAO, that counts like a sale.
+pub(crate) fn note_destroyed(state: &mut Overlay<'_>, netuid: u16, amount: Alpha) {
+    if old_rules::pools::has_only_mature_tao(state) {
+        return;
+    }
+
+    let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
+    let amount = amount.min(pool.alpha.saturating_mul(MAX_INPUT_RATIO));
+    if let Ok(sale) = pool.quote_sell(amount, DEFAULT_SELL_LIMIT, pricing_with_fee(state, 0)) {
+        maturity::note_sale(state, netuid, sale.paid_out);
+    }
 }
 
 /// Turns TAO that is in root's account into root stake, where one TAO is one alpha. The caller must adjust the staker's
@@ -157,6 +186,7 @@ pub(crate) fn stake_into_subnet(
     // Bookkeeping: the fee, the subnet's flow of TAO, the coldkey's lock, and its root dividends.
     pay_author(state, block, netuid, fee)?;
     subnets::add_user_flow(state, netuid, trade.paid_in);
+    maturity::note_purchase(state, netuid, trade.paid_in);
     locks::roll(state, netuid, &coldkey, block.number);
     if netuid == ROOT {
         claims::root_stake_added(state, &hotkey, &coldkey, Tao::new(alpha_out.units()));
@@ -171,7 +201,8 @@ pub(crate) fn stake_into_subnet(
 /// the pool: the price would then be 0, and limit prices would stop working.
 fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Result<Tao, CallError> {
     let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
-    let Ok(trade) = pool.quote_buy(amount, terms.limit, terms.fee_rate(state, netuid)) else {
+    let pricing = pricing_with_fee(state, terms.fee_rate(state, netuid));
+    let Ok(trade) = pool.quote_buy(amount, terms.limit, pricing) else {
         // The real trade will fail in the same way and report the error.
         return Ok(amount);
     };

@@ -34,6 +34,10 @@ macro_rules! changes {
 changes! {
     // The TAO of a block, and pools.
     608 SharesByPool "A subnet's share of the TAO depends on its pool, and not on how much its miners' rewards burn.";
+    608 PoolTax "Governance can tax the liquidity of all pools.";
+    608 BurnedTao "By default, destroyed TAO is burned: it still counts as issued, and is never emitted again.";
+    608 ExactTrades "A trade pays the exact amount, rounded down.";
+    608 PricesAfterBaskets "The moving prices of all started subnets follow their pools, after baskets have settled.";
 
     // The alpha of a block, and epochs.
     608 ExactAlpha "A block's alpha is divided by largest remainder, so that no unit is lost.";

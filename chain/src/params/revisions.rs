@@ -89,6 +89,10 @@ impl ParamId {
             ParamId::loopback_axons => Some(Correction::LoopbackAxons),
             ParamId::public_timelocks => Some(Correction::PublicTimelocks),
             ParamId::wrapped_balances => Some(Correction::AccountTypes),
+            ParamId::flow_price_maturity_lambda
+            | ParamId::flow_price_liquidity_k
+            | ParamId::pool_liquidity_tax_bps
+            | ParamId::tao_removal_mode => Some(Correction::Runtime608),
             _ => None,
         }
     }

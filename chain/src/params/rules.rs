@@ -87,6 +87,14 @@ rules! {
         1 Null "null";
     }
 
+    /// `tao_removal_mode`: what becomes of destroyed TAO.
+    Removal {
+        /// It still counts as issued.
+        0 Burn "burn";
+        /// It lowers the issuance, and can be emitted again.
+        1 Recycle "recycle";
+    }
+
     /// `liquid_alpha_consensus_mode`: the consensus with which liquid alpha compares a weight.
     LiquidConsensus {
         /// That of the same epoch.

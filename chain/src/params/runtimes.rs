@@ -24,7 +24,7 @@ pub struct Runtime {
     /// When mainnet ran it.
     pub month: &'static str,
     /// The parameters in which mainnet differed from the defaults. The preset `mainnet` has these values.
-    pub live_settings: &'static [(&'static str, u64)],
+    pub live_settings: &'static [(&'static str, u128)],
     /// More such parameters, which a network of revision 1 does not get.
     pub(crate) corrected_settings: &'static [(&'static str, u64)],
     /// The same for the parameters of root.
@@ -218,6 +218,25 @@ const R608: Runtime = Runtime {
     number: 608,
     last_alike: 608,
     month: "January 2027",
+    // Mainnet's settings at block 9,855,423. Those of runtime 495 are taken to be unchanged.
+    live_settings: &[
+        ("emission_bar_quantile", 3 << 62),
+        ("emission_bar_rank", 48),
+        ("flow_price_liquidity_k", 1_000_000_000_000),
+        ("flow_price_maturity_lambda", 1 << 64),
+        ("lock_reduction_interval", 28_800),
+        ("max_mechanism_count", 8),
+        ("network_immunity_period", 432_000),
+        ("network_min_lock", 1_000_000_000),
+        ("network_rate_limit", 10_800),
+        ("nominator_min_required_stake", 10_000_000),
+        ("pool_liquidity_tax_bps", 1_800),
+        ("stake_threshold", 1_000_000_000_000),
+        ("subnet_limit", 160),
+        ("subnet_moving_alpha", 1_288_490),
+        ("tao_weight", 3_320_413_933_267_719_290),
+        ("tx_rate_limit", 1),
+    ],
     recycled_fees: false,
     childkey_take_to_owner: false,
     ..R495

@@ -14,6 +14,7 @@
 //! | `as` (optional) | `as "Tempo"` | Subtensor's storage item. |
 //! | `emits` (optional) | `emits "RegistrationAllowed"` | Subtensor's event, unless that is `<Name>Set`. |
 //! | `if` (optional) | `if emission_gate` | The flag that a [`Runtime`] needs to have the parameter. |
+//! | `since` (optional) | `since PoolTax` | The [`Change`] that it needs instead. |
 //! | description | `"Blocks between two epochs."` | Shown by the tools and in the docs. |
 //!
 //! [`SubnetParams`] and [`NetworkParams`] are stored field after field, so they can never get another row. A new
@@ -27,13 +28,15 @@ use super::{
     Scope, Unit,
     WhoMaySet::{self, Constant, Fixed, Owner, Root},
     Window::{self, Frozen, FrozenOwner, Open},
-    rules::{EpochConsensus, Injection, LiquidConsensus, Payout, Registration, Share},
+    changes::Change,
+    rules::{EpochConsensus, Injection, LiquidConsensus, Payout, Registration, Removal, Share},
     runtimes::Runtime,
 };
 use crate::error::CallError;
 use borsh::{BorshDeserialize, BorshSerialize};
 
 const U64_MAX: i128 = u64::MAX as i128;
+const I128_MAX: i128 = i128::MAX;
 const ALL_RAO: i128 = taonet_subnets::amount::MAX_SUPPLY as i128;
 
 /// Defines the structs of parameters, their defaults, the constants of [`ParamId`], and the entries of the registry.
@@ -42,7 +45,8 @@ macro_rules! params {
         $(#[$doc:meta])* struct $name:ident $all:ident
         $($id:literal $field:ident $kind:ty = $default:literal $(/ $new:literal)?, $min:literal..=$max:tt
           $unit:ident $scope:ident $who:expr, $window:ident $rate:expr, $error:ident
-          $(as $item:literal)? $(emits $event:literal)? $(if $flag:ident)? $text:literal;)*
+          $(as $item:literal)? $(emits $event:literal)? $(if $flag:ident)? $(since $change:ident)?
+          $text:literal;)*
     )*) => {$(
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -119,6 +123,7 @@ macro_rules! params {
             pub const fn has(&self, param: ParamId) -> bool {
                 match param.0 {
                     $($($($id => self.$flag,)?)*)*
+                    $($($($id => self.has_change(Change::$change),)?)*)*
                     _ => true,
                 }
             }
@@ -363,7 +368,7 @@ params! {
         as "Commitments.MaxSpace" emits "MaxSpaceSet"
         "How many bytes of commitments a hotkey can publish per subnet and epoch.";
     1_050 share_rule u8 = 0, 0..=(Share::LAST) ShareRule Network Root, Open Free, ValueNotInBounds
-        "How TAO emission is split among subnets: price_and_miners (current), price (2025) or flow (2025/26).";
+        "How TAO emission is split among subnets: price_and_miners, price (the default under runtime 608) or flow.";
     1_051 injection_rule u8 = 0, 0..=(Injection::LAST) InjectionRule Network Root, Open Free, ValueNotInBounds
         "The rule that caps the alpha injected into a subnet's pool: root_proportion (current), \
          block_emission (2025) or alpha_emission (2025/26).";
@@ -483,6 +488,18 @@ params! {
         "Whether taonet's committed weights count when the SDK's do, not an epoch earlier.";
     1_108 pool_claim_block u64 = 0, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "In a dissolution, the pool's alpha has a claim only if the subnet was created after this block.";
+    1_110 flow_price_maturity_lambda u128 = 0, 0..=I128_MAX Fixed64 Network Root, Open Free, ValueNotInBounds
+        as "FlowPriceMaturityLambda" since SharesByPool
+        "How much the TAO that has recently entered a pool lowers its subnet's share of the emission; 0 is off.";
+    1_111 flow_price_liquidity_k u64 = 0, 0..=U64_MAX Rao Network Root, Open Free, ValueNotInBounds
+        as "FlowPriceLiquidityK" since SharesByPool
+        "The TAO reserve at which a subnet's moving price counts half for its share of the emission; 0 is off.";
+    1_112 pool_liquidity_tax_bps u16 = 0, 0..=5_000 Count Network Root, Open Free, InvalidPoolLiquidityTaxBps
+        as "PoolLiquidityTaxBps" since PoolTax
+        "The part of both reserves that every pool loses in a year, in hundredths of a percent.";
+    1_113 tao_removal_mode u8 = 0, 0..=(Removal::LAST) RemovalRule Network Root, Open Free, ValueNotInBounds
+        as "RemovalMode" since BurnedTao
+        "What becomes of destroyed TAO: burn (it still counts as issued) or recycle (it can be emitted again).";
 }
 
 impl NetworkParams {

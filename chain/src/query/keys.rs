@@ -9,7 +9,7 @@ use crate::{
         claims,
         guards::{self, Guard},
         identities::{self, Commitment},
-        locks, neurons, params, stakes, subnets,
+        locks, neurons, pools, stakes, subnets,
         swaps::{self, Announcement},
     },
     state::StateRead,
@@ -88,7 +88,7 @@ fn stake(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &Accou
 
     let pool = subnets::state_of(state, netuid)?.pool;
     let worth = pool.worth(alpha);
-    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, params::subnet(state, netuid).fee_rate);
+    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, pools::pricing(state, netuid));
     let proceeds = sale.map_or(Tao::ZERO, |sale| sale.paid_out);
     Some(StakeInfo { netuid, hotkey: *hotkey, alpha, worth, proceeds, claimable })
 }

@@ -18,14 +18,16 @@
 //!    subnet's reservoir.
 //! 7. The owner's split divides the alpha.
 //!
+//! Under runtime 608, the depth and the age of a pool's TAO can discount its moving price (`ledger/maturity.rs`).
+//!
 //! Two parameters select how the TAO is shared and how it is injected. Their older values make it possible to replay
 //! earlier blocks of mainnet:
 //!
 //! | parameter | value | in force on mainnet |
 //! | --- | --- | --- |
-//! | `share_rule` | `price` | February to autumn 2025 |
+//! | `share_rule` | `price` | February to autumn 2025, and under runtime 608 |
 //! | | `flow` | November 2025 to June 2026 |
-//! | | `price_and_miners` | since 22 June 2026 |
+//! | | `price_and_miners` | under runtimes 425 and 495 |
 //! | `injection_rule` | `block_emission` | February to autumn 2025 |
 //! | | `alpha_emission` | November 2025 to June 2026 |
 //! | | `root_proportion` | since 22 June 2026 |
@@ -33,18 +35,19 @@
 use super::{LoadedSubnet, StepEvent, StepObserver, root_tao};
 use crate::{
     extensions::hooks,
-    ledger::{accounts, added_params, emission, issuance, pools, subnets::signed},
+    ledger::{accounts, added_params, emission, issuance, maturity, pools, subnets::signed},
     old_rules,
     params::{
         NetworkParams,
         rules::{Injection, Share},
     },
-    state::Overlay,
+    state::{Overlay, StateRead},
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
     emission::{
         Accrual, Candidate, FlowRule, InjectionRule, ShareRule, Terms, TermsInput, accrue, emissions_by,
+        maturity::Discounting,
         root_proportion, root_sells, shares,
         split::{Divided, Split, root_baseline},
         tao_weight, terms,
@@ -78,7 +81,8 @@ pub(super) fn run(
         average_flows(state, live, network, block);
     }
     let eligible = || live.iter().filter(|live| live.is_eligible());
-    let candidates: Vec<Candidate> = eligible().map(candidate).collect();
+    let discounting = maturity::discounting(state);
+    let candidates = Vec::from_iter(eligible().map(|live| candidate(state, live, discounting, block)));
     observer.note(StepEvent::Ruled { shares: share_rule, injection: rule });
     let shares = pass_gate(state, block, shares(share_rule, &candidates), observer);
     let emissions = emissions_by(shares, credit, &candidates);
@@ -191,8 +195,13 @@ fn average_flows(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], network: &N
     }
 }
 
-fn candidate(live: &LoadedSubnet) -> Candidate {
+fn candidate(state: &dyn StateRead, live: &LoadedSubnet, discounting: Discounting, block: u64) -> Candidate {
+    // Without λ the immature TAO has no effect, so its exponentials are not computed.
+    let counts_age = discounting.lambda != U64F64::ZERO;
+    let immature = if counts_age { maturity::immature(state, live.netuid).at(block) } else { U64F64::ZERO };
+
     Candidate {
+        discount: discounting.discount(live.subnet.pool.tao, immature),
         mechanism: live.subnet.pool.mechanism,
         moving_price: live.subnet.moving_price,
         miner_burned: live.subnet.miner_burned,
@@ -289,7 +298,7 @@ fn chain_buy(
 
     // Trade on a copy, because the pool may change only if the TAO reaches the subnet's account. There is no fee.
     let mut pool = subnet.pool;
-    let trade = pool.buy(excess, DEFAULT_BUY_LIMIT, 0);
+    let trade = pool.buy(excess, DEFAULT_BUY_LIMIT, pools::pricing_with_fee(state, 0));
     if trade.is_err() && !keeps_refused {
         return Purchase::default();
     }

@@ -17,7 +17,7 @@ use crate::{
     event::Event,
     extensions::hooks,
     ledger::{
-        added_params, children, locks, neurons, null,
+        added_params, children, locks, neurons, null, pool_tax,
         registration::register_neuron,
         stakes,
         subnets::{self, Pending, ROOT, Subnet},
@@ -70,6 +70,7 @@ pub(super) fn run_due_epochs(
             }
             EpochDecision::Skipped => events.push(Event::EpochSkipped { netuid, block }),
             EpochDecision::Run => {
+                events.extend(pool_tax::report(state, netuid));
                 due.push((netuid, std::mem::take(&mut subnet.pending)));
                 let lockable = hooks::lockable_alpha(state, netuid, subnet);
                 events.extend(change_owner(state, netuid, lockable, block).unwrap_or_default());

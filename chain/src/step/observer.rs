@@ -58,6 +58,8 @@ pub enum StepEvent {
     Gated { gate: Gate, bar: U64F64 },
     /// The contents of a subnet's reservoir changed. The liquidity of `Placed` went through the reservoir.
     Waits { netuid: u16, reservoir: Reservoir },
+    /// A subnet's pool paid the tax on its liquidity.
+    Taxed { netuid: u16, tao: Tao, alpha: Alpha },
     /// A subnet's split burned and recycled some of its alpha. `SetAside` follows with the rest.
     Divided { netuid: u16, split: Split, root_baseline: U96F32, burned: Alpha, recycled: Alpha },
 }

@@ -1,5 +1,6 @@
 //! The block step on a dev network: epochs, payments, claims, and the rules of emission.
 
+mod pools;
 mod reveal;
 mod timelocks;
 

@@ -54,6 +54,25 @@ pub(super) fn scaled_power(a: u128, b: u128, p: u64, q: u64) -> Option<u64> {
     Some(floor.unwrap_or_else(|candidate| candidate))
 }
 
+/// `whole * (1 - (a / b)^(p / q))` for `a <= b`, rounded down. Unless `p = q`, the power is first raised by 2^-79, as in
+/// subtensor. So a result that is exactly an integer comes out one lower, and it is always below `whole`.
+pub(super) fn part_beyond_power(whole: u64, a: u128, b: u128, p: u64, q: u64) -> u64 {
+    const MARGIN_BITS: usize = 79;
+    type Wide = Uint<448, 7>;
+
+    if a == 0 || a == b {
+        return 0;
+    }
+    if p == q {
+        return (Wide::from(whole) * Wide::from(b - a) / Wide::from(b)).saturating_to();
+    }
+
+    let one: Wide = one();
+    let exponent: Wide = ln_ratio(b, a) * Wide::from(p) / Wide::from(q);
+    let power = exp_negative(exponent) + (one >> MARGIN_BITS);
+    multiply(Wide::from(whole), one.saturating_sub(power)).saturating_to()
+}
+
 /// `(part / whole)^exponent` for an exponent of at most 2, floored to 10^-18; at most 1, and 0 when `whole` is 0.
 pub(crate) fn fractional_power(part: U64F64, whole: U64F64, exponent: U64F64) -> U64F64 {
     const QUARTER: u64 = 1 << 62;

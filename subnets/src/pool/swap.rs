@@ -73,6 +73,36 @@ pub type Buy = Trade<Tao, Alpha>;
 /// A trade of alpha for TAO.
 pub type Sell = Trade<Alpha, Tao>;
 
+/// Who gains from the rounding of a payout.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rounding {
+    /// The exact payout is rounded down.
+    ForPool,
+    /// What remains in the pool is rounded down, so the trader can get one unit more. Runtimes before 608 do this.
+    ForTrader,
+}
+
+/// What decides the amounts of a trade, apart from the pool itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pricing {
+    /// The pool's fee, in 65,535ths of the input.
+    pub fee_rate: u16,
+    /// How the payout is rounded.
+    pub rounding: Rounding,
+}
+
+impl Pricing {
+    /// The newest rules, with this fee.
+    pub const fn new(fee_rate: u16) -> Pricing {
+        Pricing { fee_rate, rounding: Rounding::ForPool }
+    }
+
+    /// The rules of runtimes 425 and 495, with this fee.
+    pub const fn before_608(fee_rate: u16) -> Pricing {
+        Pricing { fee_rate, rounding: Rounding::ForTrader }
+    }
+}
+
 /// Why a pool rejects a trade. The variants are named after subtensor's errors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PoolError {
@@ -84,6 +114,8 @@ pub enum PoolError {
     PriceLimitExceeded,
     /// The pool would have to pay more than it holds.
     InsufficientLiquidity,
+    /// The payout would be zero.
+    InsufficientInputAmount,
 }
 
 impl fmt::Display for PoolError {
@@ -96,6 +128,7 @@ impl fmt::Display for PoolError {
                 "the pool's reserve is too low, or the amount is too small to receive anything in return"
             }
             Self::PriceLimitExceeded => "the price is already beyond the limit; change the limit or wait",
+            Self::InsufficientInputAmount => "the amount is too small to receive anything in return",
             Self::InsufficientLiquidity => {
                 "the pool holds less than the trade would pay out; trade a smaller amount"
             }
@@ -114,30 +147,30 @@ pub fn swap_fee(amount: u64, rate: u16) -> u64 {
 impl Pool {
     /// Buys alpha with `amount` TAO, fee included, while the price is below `limit` (RAO per alpha).
     ///
-    /// `fee_rate` is in 65,535ths. If the trade fails, the pool does not change.
-    pub fn buy(&mut self, amount: Tao, limit: u64, fee_rate: u16) -> Result<Buy, PoolError> {
-        let trade = self.swap(Side::Buy, amount.units(), limit, fee_rate)?;
+    /// If the trade fails, the pool does not change.
+    pub fn buy(&mut self, amount: Tao, limit: u64, pricing: Pricing) -> Result<Buy, PoolError> {
+        let trade = self.swap(Side::Buy, amount.units(), limit, pricing)?;
         Ok(trade.typed(Tao::new, Alpha::new))
     }
 
     /// Sells `amount` alpha, fee included, while the price is above `limit` (RAO per alpha).
     ///
-    /// `fee_rate` is in 65,535ths. If the trade fails, the pool does not change.
-    pub fn sell(&mut self, amount: Alpha, limit: u64, fee_rate: u16) -> Result<Sell, PoolError> {
-        let trade = self.swap(Side::Sell, amount.units(), limit, fee_rate)?;
+    /// If the trade fails, the pool does not change.
+    pub fn sell(&mut self, amount: Alpha, limit: u64, pricing: Pricing) -> Result<Sell, PoolError> {
+        let trade = self.swap(Side::Sell, amount.units(), limit, pricing)?;
         Ok(trade.typed(Alpha::new, Tao::new))
     }
 
     /// What [`Pool::buy`] would do.
-    pub fn quote_buy(&self, amount: Tao, limit: u64, fee_rate: u16) -> Result<Buy, PoolError> {
+    pub fn quote_buy(&self, amount: Tao, limit: u64, pricing: Pricing) -> Result<Buy, PoolError> {
         let mut copy = *self;
-        copy.buy(amount, limit, fee_rate)
+        copy.buy(amount, limit, pricing)
     }
 
     /// What [`Pool::sell`] would do.
-    pub fn quote_sell(&self, amount: Alpha, limit: u64, fee_rate: u16) -> Result<Sell, PoolError> {
+    pub fn quote_sell(&self, amount: Alpha, limit: u64, pricing: Pricing) -> Result<Sell, PoolError> {
         let mut copy = *self;
-        copy.sell(amount, limit, fee_rate)
+        copy.sell(amount, limit, pricing)
     }
 
     /// The maximum TAO, including the fee, that a buy can take before the price exceeds `limit` (staking.md sections 3
@@ -146,30 +179,30 @@ impl Pool {
     /// The function simulates the largest allowed buy, 1,000 times the reserve, and returns how much of that input is
     /// used. A stable pool has a fixed price, so the result is `Tao::MAX` if that price is within the limit, and zero
     /// otherwise.
-    pub fn max_buy(&self, limit: u64, fee_rate: u16) -> Result<Tao, PoolError> {
+    pub fn max_buy(&self, limit: u64, pricing: Pricing) -> Result<Tao, PoolError> {
         if self.mechanism == Mechanism::Stable {
             return Ok(if limit >= RAO_PER_TAO { Tao::MAX } else { Tao::ZERO });
         }
 
-        let trade = self.quote_buy(self.tao.saturating_mul(MAX_INPUT_RATIO), limit, fee_rate)?;
+        let trade = self.quote_buy(self.tao.saturating_mul(MAX_INPUT_RATIO), limit, pricing)?;
         Ok(trade.paid_in.saturating_add(trade.fee))
     }
 
     /// The maximum alpha, including the fee, that a sale can take before the price falls below `limit`; see
     /// [`Pool::max_buy`].
-    pub fn max_sell(&self, limit: u64, fee_rate: u16) -> Result<Alpha, PoolError> {
+    pub fn max_sell(&self, limit: u64, pricing: Pricing) -> Result<Alpha, PoolError> {
         if self.mechanism == Mechanism::Stable {
             return Ok(if limit <= RAO_PER_TAO { Alpha::MAX } else { Alpha::ZERO });
         }
 
-        let trade = self.quote_sell(self.alpha.saturating_mul(MAX_INPUT_RATIO), limit, fee_rate)?;
+        let trade = self.quote_sell(self.alpha.saturating_mul(MAX_INPUT_RATIO), limit, pricing)?;
         Ok(trade.paid_in.saturating_add(trade.fee))
     }
 
-    fn swap(&mut self, side: Side, amount: u64, limit: u64, fee_rate: u16) -> Result<Trade, PoolError> {
+    fn swap(&mut self, side: Side, amount: u64, limit: u64, pricing: Pricing) -> Result<Trade, PoolError> {
         let (pool, trade) = match self.mechanism {
             Mechanism::Stable => (*self, Trade { paid_in: amount, paid_out: amount, fee: 0 }),
-            Mechanism::Dynamic => (self.ready(), self.ready().weighted_trade(side, amount, limit, fee_rate)?),
+            Mechanism::Dynamic => (self.ready(), self.ready().weighted_trade(side, amount, limit, pricing)?),
         };
 
         *self = pool.after(side, trade.paid_in, trade.paid_out);
@@ -177,11 +210,17 @@ impl Pool {
     }
 
     /// Computes a trade without changing the pool (pools.md section 7).
-    fn weighted_trade(&self, side: Side, amount: u64, limit: u64, fee_rate: u16) -> Result<Trade, PoolError> {
+    fn weighted_trade(
+        &self,
+        side: Side,
+        amount: u64,
+        limit: u64,
+        pricing: Pricing,
+    ) -> Result<Trade, PoolError> {
         let limit = U64F64::from_ratio(limit, RAO_PER_TAO);
 
         // The fee comes out of the input, and never reaches the pool.
-        let fee = swap_fee(amount, fee_rate);
+        let fee = swap_fee(amount, pricing.fee_rate);
         let net = amount.saturating_sub(fee);
 
         // Extreme trades are refused, because rounding would dominate their results.
@@ -201,27 +240,50 @@ impl Pool {
 
         // A trade moves the price against the trader. If the whole input would move it past the limit, only a part
         // is used.
-        let full = Trade { paid_in: net, paid_out: self.amount_out(side, net), fee };
-        let price_after = self.after(side, full.paid_in, full.paid_out).price();
-        let stays_within = !side.is_better(limit, price_after);
-        let trade = if stays_within { full } else { self.trade_up_to(side, price, limit, fee_rate) };
+        let full = Trade { paid_in: net, paid_out: self.amount_out(side, net, pricing.rounding), fee };
+        let mut trade = full;
+        if side.is_better(limit, self.price_after(side, full, pricing.rounding)) {
+            trade = self.trade_up_to(side, price, limit, pricing);
+        }
+
+        // Rounding can put the limit beyond the whole input.
+        if pricing.rounding == Rounding::ForPool && trade.paid_in >= net {
+            trade = full;
+        }
 
         // Nobody pays for nothing, and the pool never pays more than it has.
         match trade {
-            Trade { paid_in, paid_out: 0, .. } if paid_in != 0 => Err(PoolError::ReservesTooLow),
+            Trade { paid_in, paid_out: 0, .. } if paid_in != 0 => Err(match pricing.rounding {
+                Rounding::ForPool => PoolError::InsufficientInputAmount,
+                Rounding::ForTrader => PoolError::ReservesTooLow,
+            }),
             Trade { paid_out, .. } if paid_out > reserve_out => Err(PoolError::InsufficientLiquidity),
             _ => Ok(trade),
         }
     }
 
+    /// The price after `trade`.
+    fn price_after(&self, side: Side, trade: Trade, rounding: Rounding) -> U64F64 {
+        // The last unit of a reserve always stays, so the price would understate a trade that takes all the others.
+        let [(_, weight_in), (reserve_out, weight_out)] = self.sides(side);
+        let drains = weight_in != weight_out && trade.paid_out.saturating_add(1) >= reserve_out;
+
+        match side {
+            Side::Buy if drains && rounding == Rounding::ForPool => U64F64::from_bits(u128::MAX),
+            Side::Sell if drains && rounding == Rounding::ForPool => U64F64::ZERO,
+            _ => self.after(side, trade.paid_in, trade.paid_out).price(),
+        }
+    }
+
     /// The trade that ends at the limit price.
-    fn trade_up_to(&self, side: Side, price: U64F64, limit: U64F64, fee_rate: u16) -> Trade {
+    fn trade_up_to(&self, side: Side, price: U64F64, limit: U64F64, pricing: Pricing) -> Trade {
+        let Pricing { fee_rate, rounding } = pricing;
         let paid_in = self.amount_to_reach(side, price, limit);
 
         // The fee is a share of the whole payment, so on the net input it is `rate / (1 - rate)`.
         let surcharge = U64F64::from_ratio(fee_rate, FEE_SCALE - fee_rate);
         let fee = U64F64::from_int(paid_in).mul(surcharge).to_u64();
-        Trade { paid_in, paid_out: self.amount_out(side, paid_in), fee }
+        Trade { paid_in, paid_out: self.amount_out(side, paid_in, rounding), fee }
     }
 }
 
@@ -233,15 +295,15 @@ impl Trade {
 
 /// The maximum stake, in the origin's alpha, that can move from `origin` to `destination` before
 /// `10^9 * origin_price / destination_price` falls below `limit`.
-pub fn max_move(origin: &Pool, destination: &Pool, limit: u64, fee_rate: u16) -> Result<Alpha, PoolError> {
+pub fn max_move(origin: &Pool, destination: &Pool, limit: u64, pricing: Pricing) -> Result<Alpha, PoolError> {
     match (origin.mechanism, destination.mechanism) {
-        (_, Mechanism::Stable) => origin.max_sell(limit, fee_rate),
+        (_, Mechanism::Stable) => origin.max_sell(limit, pricing),
         (Mechanism::Stable, Mechanism::Dynamic) if limit == 0 => Ok(Alpha::MAX),
         (Mechanism::Stable, Mechanism::Dynamic) => {
             // The origin's price is 1, so a lower limit on the ratio is an upper limit of `1 / limit` on the
             // destination's price.
             let buy_limit = U64F64::from_ratio(RAO_PER_TAO, limit).mul(U64F64::from_int(RAO_PER_TAO));
-            destination.max_buy(buy_limit.to_u64(), fee_rate).map(|tao| Alpha::new(tao.units()))
+            destination.max_buy(buy_limit.to_u64(), pricing).map(|tao| Alpha::new(tao.units()))
         }
         (Mechanism::Dynamic, Mechanism::Dynamic) => Ok(max_move_between_pools(origin, destination, limit)),
     }

@@ -179,7 +179,7 @@ fn price_shares(item: &Fields<'_>) -> Fallible<Results> {
             moving_price: subnet.get("moving_price_bits")?,
             miner_burned: subnet.get("miner_burned_bits")?,
             emission_enabled: subnet.get("emission_enabled")?,
-            flow: FlowAverages::default(),
+            ..Candidate::default()
         })
     })?;
 

@@ -7,14 +7,15 @@ use super::{long_decimal, ratio};
 use serde::Serialize;
 use taonet_chain::{
     CallError,
-    ledger::{identities, params, subnets},
+    ledger::{identities, params, pools, subnets},
     query,
     state::StateRead,
 };
 use taonet_subnets::{
     amount::{Alpha, RAO_PER_TAO, Tao},
     pool::{
-        DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, Mechanism, Pool, PoolError, WEIGHT_SCALE,
+        DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, Mechanism, Pool, PoolError, Pricing,
+        WEIGHT_SCALE,
     },
 };
 use taonet_support::layout::pastable;
@@ -139,7 +140,7 @@ pub fn price(
 ) -> Option<Price> {
     subnets::subnet(state, netuid)?;
     let pool = subnets::state_of(state, netuid)?.pool;
-    let fee_rate = params::subnet(state, netuid).fee_rate;
+    let pricing = pools::pricing(state, netuid);
 
     let (side, default_limit) = match order {
         Order::Buy(_) => ("buy", DEFAULT_BUY_LIMIT),
@@ -149,7 +150,7 @@ pub fn price(
     let limit = limit.unwrap_or(default_limit);
 
     // The chain checks a trade before the pool sees it, so its refusal goes first.
-    let (trade, refusal) = match trade(&pool, order, limit, fee_rate) {
+    let (trade, refusal) = match trade(&pool, order, limit, pricing) {
         Ok(trade) => (Some(trade), refusal(state, netuid, order)),
         Err(error) => {
             let of_pool = Refused { name: format!("{error:?}"), sentence: error.to_string() };
@@ -158,8 +159,8 @@ pub fn price(
     };
 
     let most = match order {
-        Order::Buy(_) => pool.max_buy(limit, fee_rate).map(Tao::units),
-        Order::Sell(_) => pool.max_sell(limit, fee_rate).map(Alpha::units),
+        Order::Buy(_) => pool.max_buy(limit, pricing).map(Tao::units),
+        Order::Sell(_) => pool.max_sell(limit, pricing).map(Alpha::units),
     };
 
     Some(Price {
@@ -173,11 +174,11 @@ pub fn price(
         tao_weight: ratio(pool.quote_weight.quote(), WEIGHT_SCALE),
         fixed: pool.mechanism == Mechanism::Stable,
         price: long_decimal(pool.price()),
-        fee_rate: ratio(fee_rate.into(), u16::MAX.into()),
+        fee_rate: ratio(pricing.fee_rate.into(), u16::MAX.into()),
         limit: ratio(limit, RAO_PER_TAO),
         has_own_limit,
         most: most.ok(),
-        most_reaches_limit: reaches_limit(&pool, order, limit, fee_rate),
+        most_reaches_limit: reaches_limit(&pool, order, limit, pricing),
         largest: order.input_reserve(&pool).saturating_mul(MAX_INPUT_RATIO),
         min_stake: params::network(state).min_stake,
         trade,
@@ -186,7 +187,7 @@ pub fn price(
 }
 
 /// Whether the largest order in the direction of `order` ends at the limit price.
-fn reaches_limit(pool: &Pool, order: Order, limit: u64, fee_rate: u16) -> bool {
+fn reaches_limit(pool: &Pool, order: Order, limit: u64, pricing: Pricing) -> bool {
     let amount = order.input_reserve(pool).saturating_mul(MAX_INPUT_RATIO);
     let largest = match order {
         Order::Buy(_) => Order::Buy(amount),
@@ -194,7 +195,7 @@ fn reaches_limit(pool: &Pool, order: Order, limit: u64, fee_rate: u16) -> bool {
     };
 
     let price = ratio(limit, RAO_PER_TAO);
-    trade(pool, largest, limit, fee_rate)
+    trade(pool, largest, limit, pricing)
         .is_ok_and(|trade| (trade.price_after - price).abs() <= price * ROUNDING)
 }
 
@@ -217,16 +218,16 @@ fn refusal(state: &dyn StateRead, netuid: u16, order: Order) -> Option<Refused> 
 }
 
 /// Makes the trade on a copy of the pool, and describes its effect.
-fn trade(pool: &Pool, order: Order, limit: u64, fee_rate: u16) -> Result<Trade, PoolError> {
+fn trade(pool: &Pool, order: Order, limit: u64, pricing: Pricing) -> Result<Trade, PoolError> {
     let mut after = *pool;
     let price = long_decimal(pool.price());
     let [paid_in, fee, paid_out] = match order {
         Order::Buy(rao) => {
-            let trade = after.buy(Tao::new(rao), limit, fee_rate)?;
+            let trade = after.buy(Tao::new(rao), limit, pricing)?;
             [trade.paid_in.units(), trade.fee.units(), trade.paid_out.units()]
         }
         Order::Sell(alpha) => {
-            let trade = after.sell(Alpha::new(alpha), limit, fee_rate)?;
+            let trade = after.sell(Alpha::new(alpha), limit, pricing)?;
             [trade.paid_in.units(), trade.fee.units(), trade.paid_out.units()]
         }
     };

@@ -17,7 +17,7 @@ use std::{cmp::Reverse, collections::BTreeSet};
 use taonet_chain::{
     AccountId, Event,
     event::EventKind,
-    ledger::{identities, params, stakes, subnets},
+    ledger::{identities, pools, stakes, subnets},
     query::{self, Price, StakeInfo},
     state::StateRead,
 };
@@ -320,7 +320,7 @@ impl Position {
     /// Fills in what the stake is worth, and splits the gain by cause. The trades must already be known.
     fn add_values(&mut self, state: &dyn StateRead) {
         let pool = subnets::state_of(state, self.netuid).unwrap_or_default().pool;
-        let fee_rate = params::subnet(state, self.netuid).fee_rate;
+        let pricing = pools::pricing(state, self.netuid);
         let held: u64 = self.hotkeys.iter().map(|(_, alpha)| alpha).sum();
 
         // Sell on two copies of the pool: in one alone, and in the other after everybody else.
@@ -328,11 +328,11 @@ impl Position {
             stakes::share_pools(state, self.netuid).iter().map(|(_, shares)| shares.value.units()).sum();
         let mut alone = pool;
         let mut after_others = pool;
-        sell_all(&mut after_others, staked.saturating_sub(held), fee_rate);
-        let sale = sell_all(&mut alone, held, fee_rate);
+        sell_all(&mut after_others, staked.saturating_sub(held), pricing);
+        let sale = sell_all(&mut alone, held, pricing);
         self.sale = sale.tao;
         self.orders = sale.orders;
-        self.sale_as_last = sell_all(&mut after_others, held, fee_rate).tao;
+        self.sale_as_last = sell_all(&mut after_others, held, pricing).tao;
 
         let acquired = sum(&self.trades, &[Kind::Bought, Kind::Received]);
         let disposed = sum(&self.trades, &[Kind::Sold, Kind::Gave, Kind::Destroyed]);

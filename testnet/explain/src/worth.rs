@@ -1,12 +1,12 @@
 //! What alpha is worth in TAO, and whether that says anything about mainnet.
 
 use taonet_chain::{
-    ledger::{neurons, params, subnets},
+    ledger::{neurons, params, pools, subnets},
     state::StateRead,
 };
 use taonet_subnets::{
     amount::Alpha,
-    pool::{DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, Mechanism, Pool},
+    pool::{DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, Mechanism, Pool, Pricing},
 };
 
 /// The warning that is shown beside amounts of TAO if one subnet gets all new TAO.
@@ -35,7 +35,7 @@ pub(crate) struct Sale {
 }
 
 /// Sells as much of `alpha` as the pool takes. An amount that is too large for one order is sold in several.
-pub(crate) fn sell_all(pool: &mut Pool, alpha: u64, fee_rate: u16) -> Sale {
+pub(crate) fn sell_all(pool: &mut Pool, alpha: u64, pricing: Pricing) -> Sale {
     let mut sale = Sale::default();
     let mut left = Alpha::new(alpha);
 
@@ -45,7 +45,7 @@ pub(crate) fn sell_all(pool: &mut Pool, alpha: u64, fee_rate: u16) -> Sale {
             Mechanism::Dynamic => left.min(pool.alpha.saturating_mul(MAX_INPUT_RATIO)),
         };
         // An order of this size is refused only if it would bring nothing.
-        let Ok(trade) = pool.sell(order, DEFAULT_SELL_LIMIT, fee_rate) else { break };
+        let Ok(trade) = pool.sell(order, DEFAULT_SELL_LIMIT, pricing) else { break };
         if trade.paid_out.is_zero() {
             break;
         }
@@ -61,13 +61,13 @@ pub(crate) fn sell_all(pool: &mut Pool, alpha: u64, fee_rate: u16) -> Sale {
 /// large for one order is sold in several.
 pub fn if_sold(state: &dyn StateRead, netuid: u16, alpha: u64) -> u64 {
     let mut pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
-    sell_all(&mut pool, alpha, params::subnet(state, netuid).fee_rate).tao
+    sell_all(&mut pool, alpha, pools::pricing(state, netuid)).tao
 }
 
 /// The RAO that one order for this alpha would bring now; `None` if the pool refuses it.
 pub fn of_one_order(state: &dyn StateRead, netuid: u16, alpha: Alpha) -> Option<u64> {
     let pool = subnets::state_of(state, netuid)?.pool;
-    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, params::subnet(state, netuid).fee_rate);
+    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, pools::pricing(state, netuid));
     sale.ok().map(|sale| sale.paid_out.units())
 }
 

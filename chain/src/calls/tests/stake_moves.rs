@@ -296,7 +296,11 @@ fn an_amount_below_the_minimum_stake_stays_in_the_balance() {
     let mut state = Overlay::new(&base);
     // Only a part of the amount can be sold within the price limit. That part is worth less than the minimum stake.
     let max = |state: &Overlay<'_>, limit| {
-        subnets::state_of(state, 1).expect("subnet 1").pool.max_sell(limit, 33).expect("sells")
+        subnets::state_of(state, 1)
+            .expect("subnet 1")
+            .pool
+            .max_sell(limit, crate::ledger::pools::pricing(state, 1))
+            .expect("sells")
     };
     let limit = 1_249_999_500;
     assert!(max(&state, limit) > Alpha::ZERO && max(&state, limit) < Alpha::new(1_600_000));

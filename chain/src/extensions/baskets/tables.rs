@@ -35,7 +35,7 @@ use crate::{
     crypto::AccountId,
     ledger::{
         added_params::runtime,
-        children, params, registration,
+        children, params, pools, registration,
         stakes::{self, root_stake_of},
         subnets::{self, ROOT},
     },
@@ -47,7 +47,7 @@ use taonet_subnets::{
     amount::{Alpha, Tao},
     claims,
     fixed::I96F32,
-    pool::{DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, Mechanism, Pool},
+    pool::{DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, Mechanism, Pool, Pricing},
 };
 
 tables! {
@@ -139,12 +139,12 @@ pub(crate) fn holding(state: &dyn StateRead, hotkey: &AccountId, netuid: u16) ->
     // The sale is only simulated, on a copy of the pool.
     let mut pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
     let spot = pool.worth(alpha);
-    Holding { netuid, alpha, value: sell_to(&mut pool, alpha).1, spot }
+    Holding { netuid, alpha, value: sell_to(&mut pool, alpha, pools::pricing_with_fee(state, 0)).1, spot }
 }
 
 /// Sells as much of `amount` as the pool takes, in several trades if it is too large for one. Returns the sold alpha
 /// and the proceeds.
-fn sell_to(pool: &mut Pool, amount: Alpha) -> (Alpha, Tao) {
+fn sell_to(pool: &mut Pool, amount: Alpha, pricing: Pricing) -> (Alpha, Tao) {
     if pool.mechanism == Mechanism::Stable {
         return (amount, Tao::new(amount.units()));
     }
@@ -153,7 +153,7 @@ fn sell_to(pool: &mut Pool, amount: Alpha) -> (Alpha, Tao) {
     let mut tao = Tao::ZERO;
     while sold < amount {
         let part = amount.saturating_sub(sold).min(pool.alpha.saturating_mul(MAX_INPUT_RATIO));
-        let Ok(trade) = pool.sell(part, DEFAULT_SELL_LIMIT, 0) else { break };
+        let Ok(trade) = pool.sell(part, DEFAULT_SELL_LIMIT, pricing) else { break };
         sold = sold.saturating_add(trade.paid_in);
         tao = tao.saturating_add(trade.paid_out);
 

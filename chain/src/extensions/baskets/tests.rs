@@ -420,7 +420,12 @@ fn a_dissolution_turns_the_holding_into_cash() {
 fn a_holding_of_more_than_a_thousand_pools_has_a_value() {
     let mut net = Bare::of_495();
     net.change(|state| subnets::update(state, 1, |subnet| subnet.pool.alpha = Alpha::whole(1)));
-    assert!(net.subnet(1).pool.quote_sell(Alpha::whole(1_999), DEFAULT_SELL_LIMIT, 0).is_err());
+    assert!(
+        net.subnet(1)
+            .pool
+            .quote_sell(Alpha::whole(1_999), DEFAULT_SELL_LIMIT, taonet_subnets::pool::Pricing::before_608(0))
+            .is_err()
+    );
     net.deposit(1, Alpha::whole(1_999));
     close(net.value(), 4_997_500_000_000, 10);
 }

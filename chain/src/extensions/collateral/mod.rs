@@ -25,7 +25,10 @@ use crate::{
     calls::{prelude::*, stake},
     ledger::collateral::{self, Collateral},
 };
-use taonet_subnets::collateral::{Charge, limit_price, worth};
+use taonet_subnets::{
+    collateral::{Charge, limit_price, worth},
+    pool::Buy,
+};
 
 /// What a registration at `price` costs the coldkey of `position`; `None` if the runtime has no collateral.
 pub(crate) fn charge(state: &dyn StateRead, position: &Position, price: Tao) -> Option<Charge> {
@@ -47,7 +50,7 @@ pub(crate) fn pay(
     let Position { coldkey, hotkey, netuid } = position;
     ensure(accounts::spendable(state, &coldkey) >= charge.total(), CallError::NotEnoughBalanceToStake)?;
 
-    let (bought, fee) = buy(state, block, position, charge)?;
+    let Buy { paid_in, paid_out: bought, fee } = buy(state, block, position, charge)?;
     let locked = charge.locked_part(bought);
     subnets::update(state, netuid, |subnet| subnet.recycle(bought.saturating_sub(locked)));
 
@@ -56,6 +59,7 @@ pub(crate) fn pay(
         ensure(stakes::share_pool(state, netuid, &hotkey).accepts(locked), CallError::InsufficientLiquidity)?;
         stakes::increase(state, netuid, &hotkey, &coldkey, locked);
         locks::roll(state, netuid, &coldkey, block.number);
+        maturity::note_purchase(state, netuid, charge.locked_payment(paid_in));
         events.push(Event::StakeAdded {
             coldkey,
             hotkey,
@@ -74,17 +78,17 @@ pub(crate) fn pay(
     Ok(events)
 }
 
-/// Returns the alpha that the charge buys, and the pool's fee.
+/// Buys alpha with the whole charge.
 fn buy(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     Position { coldkey, netuid, .. }: Position,
     charge: Charge,
-) -> Result<(Alpha, Tao), CallError> {
+) -> Result<Buy, CallError> {
     let total = charge.total();
-    let (pool, fee_rate) = stake::market(state, netuid);
+    let (pool, pricing) = stake::market(state, netuid);
     if total.is_zero() {
-        return Ok((Alpha::ZERO, Tao::ZERO));
+        return Ok(Buy::default());
     }
 
     // A trade that buys collateral must fill within 5 % of the pool's price.
@@ -92,15 +96,15 @@ fn buy(
     if !charge.top_up.is_zero() {
         limit = limit_price(pool.price());
         ensure(limit > 0, CallError::InsufficientLiquidity)?;
-        ensure(total <= pool.max_buy(limit, fee_rate)?, CallError::SlippageTooHigh)?;
+        ensure(total <= pool.max_buy(limit, pricing)?, CallError::SlippageTooHigh)?;
     }
 
     accounts::transfer(state, &coldkey, &accounts::subnet_account(netuid), total)?;
-    let trade = pools::buy(state, netuid, total, limit, fee_rate)?;
+    let trade = pools::buy(state, netuid, total, limit, pricing.fee_rate)?;
     ensure(trade.paid_in.saturating_add(trade.fee) == total, CallError::SlippageTooHigh)?;
     pools::pay_author(state, block, netuid, trade.fee)?;
     subnets::add_user_flow(state, netuid, trade.paid_in);
-    Ok((trade.paid_out, trade.fee))
+    Ok(trade)
 }
 
 /// Locks up to `alpha` more: free stake first, and then alpha that is bought within the price `limit`.

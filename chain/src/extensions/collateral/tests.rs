@@ -8,7 +8,7 @@ use crate::{
 };
 use taonet_subnets::{
     fixed::{I96F32, U64F64},
-    pool::{DEFAULT_BUY_LIMIT, Pool},
+    pool::{DEFAULT_BUY_LIMIT, Pool, Pricing},
 };
 
 const MINER: &str = "//Eve";
@@ -80,7 +80,8 @@ fn with_moving_price(price: I96F32) -> Bare {
 fn one_trade_pays_the_burn_and_the_collateral() {
     let mut chain = network(&TERMS);
     let (before, had) = (subnets::state_of(&chain.state, 1).expect("subnet 1"), balance(&chain));
-    let trade = before.pool.quote_buy(before.burn, DEFAULT_BUY_LIMIT, 33).expect("a trade");
+    let trade =
+        before.pool.quote_buy(before.burn, DEFAULT_BUY_LIMIT, Pricing::before_608(33)).expect("a trade");
     let author = accounts::balance(&chain.state, &account("//Bob"));
     let events = chain.succeeds(MINER, register());
     let (price, after) = (before.burn.units(), subnets::state_of(&chain.state, 1).expect("subnet 1"));

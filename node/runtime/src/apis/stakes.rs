@@ -14,14 +14,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId,
     extrinsic::{codec::Compact, types::FixedU128},
-    ledger::{collateral, epochs, locks, neurons, params, records, stakes, subnets},
+    ledger::{collateral, epochs, locks, neurons, params, pools, records, stakes, subnets},
     query::Price,
     state::StateRead,
 };
 use taonet_subnets::{
     amount::{Alpha, RAO_PER_TAO, Tao},
     fixed::U64F64,
-    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool},
+    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, Pricing},
     registration::{SubnetSlot, subnet_to_prune},
 };
 
@@ -265,14 +265,14 @@ pub(super) fn prices(at: &BlockState<'_>) -> Vec<SubnetPrice> {
 }
 
 /// The pool of a subnet, and its fee rate.
-fn market(at: &BlockState<'_>, netuid: u16) -> Option<(Pool, u16)> {
-    Some((subnets::state_of(at.state, netuid)?.pool, params::subnet(at.state, netuid).fee_rate))
+fn market(at: &BlockState<'_>, netuid: u16) -> Option<(Pool, Pricing)> {
+    Some((subnets::state_of(at.state, netuid)?.pool, pools::pricing(at.state, netuid)))
 }
 
 /// What a purchase for `tao` would do; `None` if it would fail.
 pub(super) fn buy(at: &BlockState<'_>, netuid: u16, tao: u64) -> Option<SimSwapResult> {
-    let (pool, fee_rate) = market(at, netuid)?;
-    let trade = pool.quote_buy(Tao::new(tao), DEFAULT_BUY_LIMIT, fee_rate).ok()?;
+    let (pool, pricing) = market(at, netuid)?;
+    let trade = pool.quote_buy(Tao::new(tao), DEFAULT_BUY_LIMIT, pricing).ok()?;
     let without_slippage = U64F64::from_int(tao).div(pool.price()).to_u64();
 
     Some(SimSwapResult {
@@ -286,8 +286,8 @@ pub(super) fn buy(at: &BlockState<'_>, netuid: u16, tao: u64) -> Option<SimSwapR
 
 /// What a sale of `alpha` would do; `None` if it would fail.
 pub(super) fn sell(at: &BlockState<'_>, netuid: u16, alpha: u64) -> Option<SimSwapResult> {
-    let (pool, fee_rate) = market(at, netuid)?;
-    let trade = pool.quote_sell(Alpha::new(alpha), DEFAULT_SELL_LIMIT, fee_rate).ok()?;
+    let (pool, pricing) = market(at, netuid)?;
+    let trade = pool.quote_sell(Alpha::new(alpha), DEFAULT_SELL_LIMIT, pricing).ok()?;
     let without_slippage = pool.worth(Alpha::new(alpha));
 
     Some(SimSwapResult {

@@ -38,6 +38,9 @@ impl Effect {
             | ParamId::emission_bar_rank
             | ParamId::emission_enabled
             | ParamId::emission_gate_exponent
+            | ParamId::flow_price_liquidity_k
+            | ParamId::flow_price_maturity_lambda
+            | ParamId::pool_liquidity_tax_bps
             | ParamId::pow_registration_allowed
             | ParamId::registration_allowed
             | ParamId::subtoken_enabled => Effect::Markets,

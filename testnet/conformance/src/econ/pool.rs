@@ -104,7 +104,7 @@ struct Amounts {
 fn trade(pool: &mut Pool, side: Side, amount: u64, limit: u64, fee_rate: u16) -> Result<Amounts, PoolError> {
     Ok(match side {
         Side::Buy => {
-            let trade = pool.buy(Tao::new(amount), limit, fee_rate)?;
+            let trade = pool.buy(Tao::new(amount), limit, pool::Pricing::before_608(fee_rate))?;
             Amounts {
                 paid_in: trade.paid_in.units(),
                 paid_out: trade.paid_out.units(),
@@ -112,7 +112,7 @@ fn trade(pool: &mut Pool, side: Side, amount: u64, limit: u64, fee_rate: u16) ->
             }
         }
         Side::Sell => {
-            let trade = pool.sell(Alpha::new(amount), limit, fee_rate)?;
+            let trade = pool.sell(Alpha::new(amount), limit, pool::Pricing::before_608(fee_rate))?;
             Amounts {
                 paid_in: trade.paid_in.units(),
                 paid_out: trade.paid_out.units(),
@@ -151,9 +151,18 @@ pub(super) fn limits(item: &Fields<'_>) -> Fallible<Results> {
     let origin = item.object("origin", pool)?;
     let destination = item.object("destination", pool)?;
 
-    let add = origin.max_buy(item.get("buy_limit_rao")?, LIMITS_FEE_RATE).map(|amount| amount.write());
-    let remove = origin.max_sell(item.get("sell_limit_rao")?, LIMITS_FEE_RATE).map(|amount| amount.write());
-    let transfer = pool::max_move(&origin, &destination, item.get("move_limit")?, LIMITS_FEE_RATE);
+    let add = origin
+        .max_buy(item.get("buy_limit_rao")?, pool::Pricing::before_608(LIMITS_FEE_RATE))
+        .map(|amount| amount.write());
+    let remove = origin
+        .max_sell(item.get("sell_limit_rao")?, pool::Pricing::before_608(LIMITS_FEE_RATE))
+        .map(|amount| amount.write());
+    let transfer = pool::max_move(
+        &origin,
+        &destination,
+        item.get("move_limit")?,
+        pool::Pricing::before_608(LIMITS_FEE_RATE),
+    );
 
     // Each result is written as an amount, or as the name of the error.
     let results =

@@ -201,8 +201,8 @@ fn voting_power_ends_below_the_threshold_and_with_the_grace_period() {
 #[test]
 fn collateral_raises_the_price_of_alpha_by_at_most_5_percent() {
     let chain = network(495, "collateral_lock_share=30000");
-    let (pool, fee_rate) = crate::calls::stake::market(&chain.state, 1);
-    let most = pool.max_buy(1_312_500_000, fee_rate).expect("above the price").units();
+    let (pool, pricing) = crate::calls::stake::market(&chain.state, 1);
+    let most = pool.max_buy(1_312_500_000, pricing).expect("above the price").units();
 
     chain.limit([most, most + 1], SlippageTooHigh, |chain, rao| {
         chain.with_subnet(|subnet| subnet.burn = Tao::new(rao)).call("//Eve", &register_new())

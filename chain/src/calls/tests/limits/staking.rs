@@ -76,9 +76,9 @@ fn the_largest_amounts() {
 fn a_trade_may_reach_its_price_limit() {
     let chain = network(425, "");
     let hotkey = account("//val-b");
-    let (pool, fee_rate) = market(&chain.state, 1);
+    let (pool, pricing) = market(&chain.state, 1);
 
-    let most = pool.max_buy(2 * UNIT, fee_rate).expect("above the price").units();
+    let most = pool.max_buy(2 * UNIT, pricing).expect("above the price").units();
     chain.limit([most, most + 1], SlippageTooHigh, |chain, rao| {
         let amount = Tao::new(rao);
         chain.call(
@@ -87,7 +87,7 @@ fn a_trade_may_reach_its_price_limit() {
         )
     });
 
-    let most = pool.max_sell(UNIT, fee_rate).expect("below the price").units();
+    let most = pool.max_sell(UNIT, pricing).expect("below the price").units();
     chain.limit([most, most + 1], SlippageTooHigh, |chain, alpha| {
         let amount = Alpha::new(alpha);
         chain.call(

@@ -34,7 +34,7 @@ use crate::{
     extensions::burned,
     ledger::{
         accounts::{self, subnet_account},
-        issuance, params, pools, stakes,
+        issuance, maturity, params, pools, stakes,
         subnets::{self, ROOT},
     },
     state::{Overlay, StateRead},
@@ -197,8 +197,9 @@ fn sell(
     stakes::decrease(state, netuid, hotkey, &ESCROW, amount);
     let mut sold = Alpha::ZERO;
     let mut tao = Tao::ZERO;
+    let pricing = pools::pricing_with_fee(state, 0);
     subnets::update(state, netuid, |subnet| {
-        (sold, tao) = sell_to(&mut subnet.pool, amount);
+        (sold, tao) = sell_to(&mut subnet.pool, amount, pricing);
         subnet.alpha_out = subnet.alpha_out.saturating_sub(sold);
         subnet.volume = subnet.volume.saturating_add(tao.units().into());
         subnet.protocol_flow = subnet.protocol_flow.saturating_sub(subnets::signed(tao));
@@ -206,11 +207,13 @@ fn sell(
     });
 
     issuance::unstake(state, tao);
+    maturity::note_sale(state, netuid, tao);
     accounts::transfer(state, &subnet_account(netuid), &subnet_account(ROOT), tao)?;
     pools::add_root_stake(state, hotkey, &ESCROW, tao);
 
     // Alpha that the pool did not buy is burned.
     if let Some(alpha) = amount.checked_sub(sold).filter(|unsold| !unsold.is_zero()) {
+        pools::note_destroyed(state, netuid, alpha);
         burned::count(state, netuid, alpha);
         events.push(Event::BasketAlphaWrittenOff { hotkey: *hotkey, netuid, alpha });
     }
@@ -296,6 +299,7 @@ fn buy(
     ensure(is_filled && has_alpha && fits, CallError::InsufficientLiquidity)?;
 
     stakes::increase(state, netuid, hotkey, &ESCROW, trade.paid_out);
+    maturity::note_purchase(state, netuid, trade.paid_in);
     subnets::update(state, netuid, |subnet| {
         subnet.protocol_flow = subnet.protocol_flow.saturating_add(subnets::signed(tao));
     });

@@ -24,7 +24,7 @@ use taonet_explain::whole;
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::{I96F32, U64F64},
-    pool::{Averaging, DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, moving_price},
+    pool::{Averaging, DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, Pricing, moving_price},
 };
 
 /// The subnet in whose pool the trades happen.
@@ -166,12 +166,12 @@ fn emitted(subnet: u16, events: &[StepEvent]) -> Emitted {
 fn curve(start: Pool) -> Vec<Value> {
     let bought = (1..=POINTS).rev().filter_map(|step| {
         let mut pool = start;
-        pool.buy(Tao::whole(MAX_BUY * step / POINTS), DEFAULT_BUY_LIMIT, 0).ok()?;
+        pool.buy(Tao::whole(MAX_BUY * step / POINTS), DEFAULT_BUY_LIMIT, Pricing::new(0)).ok()?;
         Some(pool)
     });
     let sold = (1..=POINTS).filter_map(|step| {
         let mut pool = start;
-        pool.sell(Alpha::whole(MAX_SELL * step / POINTS), DEFAULT_SELL_LIMIT, 0).ok()?;
+        pool.sell(Alpha::whole(MAX_SELL * step / POINTS), DEFAULT_SELL_LIMIT, Pricing::new(0)).ok()?;
         Some(pool)
     });
 

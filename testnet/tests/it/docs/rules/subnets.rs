@@ -10,7 +10,7 @@ use taonet_chain::{
 use taonet_subnets::{
     amount::{Alpha, Tao},
     null::{Budgets, epochs},
-    pool::{DEFAULT_SELL_LIMIT, Pool, PoolError},
+    pool::{DEFAULT_SELL_LIMIT, Pool, PoolError, Pricing},
     registration::{BurnRule, divide_pot},
     yuma::{Ballot, Neuron, Subnet},
 };
@@ -42,7 +42,8 @@ fn only_the_leader_decides_under_null_consensus() {
 #[test]
 fn holders_gain_nothing_by_selling_before_a_dissolution() -> Result<(), PoolError> {
     let mut pool = Pool::new(Tao::whole(1_000), Alpha::whole(60));
-    let mut sell = || pool.sell(Alpha::whole(20), DEFAULT_SELL_LIMIT, 0).map(|sale| sale.paid_out);
+    let mut sell =
+        || pool.sell(Alpha::whole(20), DEFAULT_SELL_LIMIT, Pricing::before_608(0)).map(|sale| sale.paid_out);
     assert_eq!((sell()?, sell()?), (Tao::whole(250), Tao::whole(150)));
     let parts = divide_pot(Tao::whole(1_000), &[20, 20, 60]);
     assert_eq!(parts, [Tao::whole(200), Tao::whole(200), Tao::whole(600)]);

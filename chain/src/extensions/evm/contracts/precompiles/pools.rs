@@ -11,7 +11,7 @@ use crate::{
     CallError,
     extensions::evm::contracts::wei,
     ledger::{
-        emission, params, records,
+        emission, params, pools, records,
         subnets::{self, ROOT, SubnetState},
     },
     old_rules,
@@ -21,7 +21,7 @@ use crate::{
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::U64F64,
-    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, Reservoir},
+    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, Pricing, Reservoir},
 };
 
 functions! { state, value, caller;
@@ -94,21 +94,21 @@ fn sum_of_prices(state: &Metered<'_>) -> U64F64 {
 }
 
 /// Charges the gas of a quote, and returns the pool with its fee rate.
-fn market(state: &Metered<'_>, netuid: u16) -> Result<(Pool, u16), CallError> {
+fn market(state: &Metered<'_>, netuid: u16) -> Result<(Pool, Pricing), CallError> {
     state.pay(QUOTE_GAS)?;
     let subnet = subnets::state_of(state, netuid).ok_or(CallError::SubnetNotExists)?;
-    Ok((subnet.pool, params::subnet(state, netuid).fee_rate))
+    Ok((subnet.pool, pools::pricing(state, netuid)))
 }
 
 /// Quotes a purchase: the alpha that `tao` would buy.
 fn buy(state: &Metered<'_>, netuid: u16, tao: Tao) -> Result<Alpha, CallError> {
-    let (pool, fee_rate) = market(state, netuid)?;
-    Ok(pool.quote_buy(tao, DEFAULT_BUY_LIMIT, fee_rate)?.paid_out)
+    let (pool, pricing) = market(state, netuid)?;
+    Ok(pool.quote_buy(tao, DEFAULT_BUY_LIMIT, pricing)?.paid_out)
 }
 
 /// Quotes a sale of `alpha`. Returns the proceeds, and the value of the pool's fee in TAO.
 pub(super) fn sell(state: &Metered<'_>, netuid: u16, alpha: Alpha) -> Result<(Tao, Tao), CallError> {
-    let (pool, fee_rate) = market(state, netuid)?;
-    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, fee_rate)?;
+    let (pool, pricing) = market(state, netuid)?;
+    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, pricing)?;
     Ok((sale.paid_out, pool.worth(sale.fee)))
 }
