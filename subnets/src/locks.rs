@@ -17,7 +17,7 @@ use crate::fixed::{I64F64, U64F64};
 pub const DEFAULT_TIME_CONSTANT: u64 = 934_866;
 
 /// A lock is removed if both its mass and its conviction are below this value.
-const DUST: u64 = 100;
+pub const DUST: u64 = 100;
 
 /// The number of terms in the Taylor series of `e^x`, not counting the leading 1.
 const SERIES_TERMS: i128 = 63;
@@ -54,9 +54,18 @@ impl Lock {
     /// remove the lock.
     #[must_use]
     pub fn rolled(self, now: u64, terms: &LockTerms) -> Self {
+        self.advanced(now, terms).settled(false)
+    }
+
+    /// Like [`Lock::rolled`], but keeps dust.
+    #[must_use]
+    pub fn advanced(self, now: u64, terms: &LockTerms) -> Self {
         let elapsed = now.saturating_sub(self.last_update);
-        let rolled = if elapsed == 0 { self } else { self.decayed(elapsed, terms) };
-        Self { last_update: now, ..rolled }.settled(terms.owner)
+        let mut lock = if elapsed == 0 { self } else { self.decayed(elapsed, terms) };
+        if terms.owner {
+            lock.conviction = U64F64::from_int(lock.mass.units());
+        }
+        Self { last_update: now, ..lock }
     }
 
     /// Gives an owner's lock its full conviction, and removes dust. Call this after every change.

@@ -263,6 +263,7 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     epochs::forget_subnet(state, netuid);
     emission::forget_subnet(state, netuid);
     maturity::forget_subnet(state, netuid);
+    pool_tax::forget_subnet(state, netuid);
     params::forget_subnet(state, netuid);
     added_params::forget_subnet(state, netuid);
     lifecycle::forget_subnet(state, netuid);

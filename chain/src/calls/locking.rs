@@ -39,6 +39,7 @@ pub(super) fn move_lock(
 ) -> CallResult {
     ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     ensure(stakes::owner(state, destination).is_some(), CallError::HotKeyAccountNotExists)?;
+    locks::check_redirect(state, netuid, origin, destination, now)?;
 
     let origin_hotkey =
         locks::redirect(state, netuid, origin, destination, now).ok_or(CallError::NoExistingLock)?;

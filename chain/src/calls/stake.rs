@@ -95,7 +95,7 @@ pub(super) fn become_delegate(state: &mut Overlay<'_>, position: &Position) {
 }
 
 /// Checks that the stake can be added, and returns the amount that will be staked.
-fn check_add(
+pub(crate) fn check_add(
     state: &dyn StateRead,
     position: &Position,
     amount: Tao,
@@ -374,8 +374,7 @@ fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha)
     Ok(amount)
 }
 
-/// Sells a nomination that is below the minimum, and lowers the coldkey's lock by the same amount. If paying out the
-/// TAO fails, the stake is removed anyway (matches subtensor).
+/// Sells a nomination that is below the minimum. It stays if it is locked, or if the sale fails.
 fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Position) -> Option<Event> {
     let Position { coldkey, hotkey, netuid } = position;
     let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
@@ -392,9 +391,19 @@ fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Posit
         return None;
     }
 
-    let paid = pools::unstake_from_subnet(state, block, position, stake, Terms::up_to(DEFAULT_SELL_LIMIT));
-    locks::reduce(state, netuid, &coldkey, stake, block.number);
-    paid.ok().map(|(_, removed)| removed)
+    let sell = |state: &mut Overlay<'_>| {
+        let terms = Terms::up_to(DEFAULT_SELL_LIMIT);
+        pools::unstake_from_subnet(state, block, position, stake, terms).map(|(_, removed)| removed)
+    };
+    if old_rules::pools::forces_small_sales(state) {
+        let removed = sell(state).ok();
+        locks::reduce(state, netuid, &coldkey, stake, block.number);
+        return removed;
+    }
+
+    collateral::check_free(state, &position, stake).ok()?;
+    locks::check_available(state, netuid, &coldkey, stake, block.number).ok()?;
+    state.attempt(sell).ok()
 }
 
 /// Sells all nominations below the minimum, ordered by hotkey, then coldkey, then subnet. This runs when the minimum is

@@ -24,14 +24,18 @@ pub(super) const FORK: &str = "fork";
 const SOURCE_BLOCK_HASH: &str = "source_block_hash";
 const FORKED_NETUID: &str = "forked_netuid";
 pub(super) const GATE_BAR: &str = "emission_gate_bar";
+pub(super) const BURNED_TAO: &str = "burned_tao";
 
 pub(super) const TAO_RESERVOIR: &str = "tao_reservoir";
 const ALPHA_RESERVOIR: &str = "alpha_reservoir";
 const OWNER_CUT: &str = "owner_cut_accrued";
 pub(super) const PROTOCOL_ALPHA: &str = "protocol_alpha";
+pub(super) const IMMATURE_FUNDING: &str = "immature_funding";
+pub(super) const IMMATURE_PURCHASES: &str = "immature_purchases";
 
 /// The keys that are among the parameters of a subnet. All others are among those of the network.
-pub(super) const OF_SUBNET: [&str; 4] = [TAO_RESERVOIR, ALPHA_RESERVOIR, OWNER_CUT, PROTOCOL_ALPHA];
+pub(super) const OF_SUBNET: [&str; 6] =
+    [TAO_RESERVOIR, ALPHA_RESERVOIR, OWNER_CUT, PROTOCOL_ALPHA, IMMATURE_FUNDING, IMMATURE_PURCHASES];
 
 /// An integer with its spelling in the file, because the hash tells `7` from `007`, and `0` from no entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -106,6 +110,7 @@ impl Genesis {
         self.source.block_hash = params.remove(SOURCE_BLOCK_HASH).map(|text| text.0);
         self.source.netuid = Spelled::take(params, "params", FORKED_NETUID)?;
         self.source.gate_bar = Spelled::take(params, "params", GATE_BAR)?;
+        self.source.burned_tao = Spelled::take(params, "params", BURNED_TAO)?;
 
         for (index, subnet) in self.subnets.iter_mut().enumerate() {
             let table = format!("subnets[{index}].params");
@@ -113,6 +118,9 @@ impl Genesis {
             subnet.emission.alpha_reservoir = Spelled::take(&mut subnet.params, &table, ALPHA_RESERVOIR)?;
             subnet.emission.owner_cut = Spelled::take(&mut subnet.params, &table, OWNER_CUT)?;
             subnet.emission.protocol_alpha = Spelled::take(&mut subnet.params, &table, PROTOCOL_ALPHA)?;
+            subnet.emission.immature_funding = Spelled::take(&mut subnet.params, &table, IMMATURE_FUNDING)?;
+            subnet.emission.immature_purchases =
+                Spelled::take(&mut subnet.params, &table, IMMATURE_PURCHASES)?;
         }
         Ok(())
     }
@@ -127,12 +135,15 @@ impl Genesis {
         put(params, SOURCE_BLOCK_HASH, self.source.block_hash.as_ref());
         put(params, FORKED_NETUID, self.source.netuid.text.as_ref());
         put(params, GATE_BAR, self.source.gate_bar.text.as_ref());
+        put(params, BURNED_TAO, self.source.burned_tao.text.as_ref());
 
         for subnet in &mut copy.subnets {
             put(&mut subnet.params, TAO_RESERVOIR, subnet.emission.tao_reservoir.text.as_ref());
             put(&mut subnet.params, ALPHA_RESERVOIR, subnet.emission.alpha_reservoir.text.as_ref());
             put(&mut subnet.params, OWNER_CUT, subnet.emission.owner_cut.text.as_ref());
             put(&mut subnet.params, PROTOCOL_ALPHA, subnet.emission.protocol_alpha.text.as_ref());
+            put(&mut subnet.params, IMMATURE_FUNDING, subnet.emission.immature_funding.text.as_ref());
+            put(&mut subnet.params, IMMATURE_PURCHASES, subnet.emission.immature_purchases.text.as_ref());
         }
         copy
     }

@@ -153,6 +153,8 @@ pub struct ForkSource {
     pub netuid: Spelled<u16>,
     /// The bar of the emission gate, with 64 fraction bits.
     pub gate_bar: Spelled<u128>,
+    /// The RAO that had been burned, and still count as issued.
+    pub burned_tao: Spelled<u64>,
 }
 
 /// What the emission had stored for a subnet on the network from which it was copied, in base units.
@@ -166,6 +168,10 @@ pub struct CopiedEmission {
     pub owner_cut: Spelled<u64>,
     /// The alpha that the chain has bought. It is a part of the history's `other_alpha`.
     pub protocol_alpha: Spelled<u64>,
+    /// The immature TAO from the subnet's creation, with 64 fraction bits.
+    pub immature_funding: Spelled<u128>,
+    /// The immature TAO from purchases, with 64 fraction bits.
+    pub immature_purchases: Spelled<u128>,
 }
 
 fn is_zero(number: &u64) -> bool {

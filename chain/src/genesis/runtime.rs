@@ -17,7 +17,7 @@
 
 use super::{
     CopiedEmission, Genesis, GenesisSubnet, ParamTexts, Spelled, dumps,
-    entries::{GATE_BAR, OF_SUBNET, PROTOCOL_ALPHA, REVISION, RUNTIME, TAO_RESERVOIR},
+    entries::{BURNED_TAO, GATE_BAR, OF_SUBNET, PROTOCOL_ALPHA, REVISION, RUNTIME, TAO_RESERVOIR},
     spellings::{self, Located, located},
 };
 use crate::{
@@ -26,7 +26,9 @@ use crate::{
         accounts,
         added_params::{self, Place},
         emission::{self, SPLIT_PARAMS},
-        issuance, params, subnets,
+        issuance,
+        maturity::{self, Immature},
+        params, subnets,
     },
     old_rules,
     params::{NetworkParams, Param, ParamId, names, rules::Share, runtimes::Runtime},
@@ -36,6 +38,7 @@ use serde::de::DeserializeOwned;
 use std::ops::Range;
 use taonet_subnets::{
     amount::{Alpha, Tao},
+    emission::maturity::Maturing,
     fixed::{U64F64, U96F32},
     pool::Reservoir,
 };
@@ -61,6 +64,11 @@ impl Runtime {
     fn has_copied_emission(&self) -> bool {
         self.reservoirs && self.owner_split
     }
+
+    /// Whether this runtime records the immature TAO of pools.
+    pub const fn has_immature_tao(&self) -> bool {
+        self.has(ParamId::flow_price_maturity_lambda)
+    }
 }
 
 impl Genesis {
@@ -81,6 +89,10 @@ impl Genesis {
         }
         for subnet in &mut self.subnets {
             runtime.remove_lacking([&mut subnet.params]);
+            if !runtime.has_immature_tao() {
+                subnet.emission.immature_funding = Spelled::default();
+                subnet.emission.immature_purchases = Spelled::default();
+            }
             if !runtime.has_copied_emission() {
                 subnet.emission = CopiedEmission::default();
             }
@@ -145,13 +157,13 @@ impl Genesis {
         ];
         for (index, subnet) in self.subnets.iter().enumerate() {
             let table = format!("subnets[{index}].params");
-            let CopiedEmission { tao_reservoir, alpha_reservoir, owner_cut, protocol_alpha } =
-                &subnet.emission;
-            let mut copied =
-                OF_SUBNET.into_iter().zip([tao_reservoir, alpha_reservoir, owner_cut, protocol_alpha]);
-            if let Some((name, _)) =
-                copied.find(|(_, value)| value.is_set() && !runtime.has_copied_emission())
-            {
+            let copied = &subnet.emission;
+            let amounts =
+                [&copied.tao_reservoir, &copied.alpha_reservoir, &copied.owner_cut, &copied.protocol_alpha];
+            let immature = [&copied.immature_funding, &copied.immature_purchases];
+            let lacks = amounts.map(|value| value.is_set() && !runtime.has_copied_emission()).into_iter();
+            let lacks = lacks.chain(immature.map(|value| value.is_set() && !runtime.has_immature_tao()));
+            if let Some((name, _)) = OF_SUBNET.into_iter().zip(lacks).find(|(_, is_lacking)| *is_lacking) {
                 return lacking(&table, name);
             }
             tables.push((table, &subnet.params));
@@ -170,6 +182,12 @@ impl Genesis {
     /// Gives each subnet its split, and restores the emission's stored values. The subnets must be in the state.
     pub(super) fn add_emission(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         emission::set_gate_bar(state, U64F64::from_bits(self.source.gate_bar.get()));
+
+        // Older runtimes count the burned TAO too, so that a fork keeps its issuance under any runtime.
+        if !issuance::restore_burned(state, Tao::new(self.source.burned_tao.get())) {
+            let sentence = "the issuance would exceed its cap";
+            return Err(GenesisError::new(format!("params.{BURNED_TAO}"), sentence, "Use a smaller amount."));
+        }
 
         // The stored default of `share_rule` is that of the older runtimes.
         let is_named = |name: &String| names::own(name) == ParamId::share_rule.name();
@@ -213,6 +231,14 @@ impl Genesis {
             }
 
             subnet.add_stored_values(state, &field)?;
+
+            let part =
+                |bits: &Spelled<u128>| Maturing { amount: U64F64::from_bits(bits.get()), block: self.height };
+            let funding = part(&subnet.emission.immature_funding);
+            let purchases = part(&subnet.emission.immature_purchases);
+            if funding.amount.max(purchases.amount) > U64F64::ZERO {
+                maturity::put(state, netuid, &Immature { funding, purchases });
+            }
         }
         Ok(())
     }

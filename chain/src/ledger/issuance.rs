@@ -99,6 +99,16 @@ pub(crate) fn destroy(state: &mut Overlay<'_>, amount: Tao) {
     REMOVED.put(state, &(), &removed);
 }
 
+/// Issues TAO that another network has burned, and burns it. Returns false if the cap does not allow that much.
+#[must_use]
+pub(crate) fn restore_burned(state: &mut Overlay<'_>, burned: Tao) -> bool {
+    if burned.is_zero() {
+        return true;
+    }
+    REMOVED.put(state, &(), &Removed { burned, ..Removed::default() });
+    mint(state, burned) == burned
+}
+
 /// Lowers the issuance by `amount`, which the caller has taken from an account.
 pub(crate) fn unmint(state: &mut Overlay<'_>, amount: Tao) {
     if !amount.is_zero() {

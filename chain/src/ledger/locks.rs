@@ -26,11 +26,11 @@
 
 mod sums;
 
+pub(crate) use sums::largest_on_root;
 pub use sums::{convictions, lock_sum};
-pub(crate) use sums::{largest_on_root, swap_roles};
 
 use super::{
-    params, proposals, stakes,
+    collateral, params, proposals, stakes,
     subnets::{self, ROOT},
 };
 use crate::{
@@ -43,7 +43,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_subnets::{
     amount::Alpha,
     fixed::U64F64,
-    locks::{Lock, LockTerms},
+    locks::{DUST, Lock, LockTerms},
 };
 
 // The *mode* in a key is 0 for decaying locks and 1 for perpetual locks.
@@ -55,7 +55,11 @@ tables! {
     HOTKEY_LOCKS: Table<(u16, AccountId, u8), Lock> = 94, "The sum of the locks for a hotkey, by mode.", counted;
     OWNER_LOCKS: Table<(u16, u8), Lock> = 95, "The sum of the locks for the subnet owner's hotkey, by mode.", counted;
     LOCK_ORDER: Table<(u16, u64, (AccountId, u8)), ()> = 96, "An index of HOTKEY_LOCKS, largest first.", counted;
+    FORMER_OWNERS: Table<(u16, AccountId), u64> = 97, "The last block in which a hotkey was the owner hotkey.", counted;
 }
+
+/// The most locks that are rolled when their hotkey ceases to be the owner hotkey.
+const MAX_ROLLED_LOCKERS: usize = 8;
 
 /// The lock of a coldkey on a subnet, with its hotkey.
 #[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
@@ -133,7 +137,20 @@ pub fn lock_at(
     now: u64,
 ) -> Option<(AccountId, Lock)> {
     let (hotkey, lock) = lock(state, netuid, coldkey)?;
-    Some((hotkey, lock.rolled(now, &group_of(state, netuid, coldkey, &hotkey).terms)))
+    Some((hotkey, advanced(state, &group_of(state, netuid, coldkey, &hotkey), lock, now).settled(false)))
+}
+
+/// A lock of `group` in block `now`, even if only dust is left. It had its full conviction for as long as its hotkey
+/// was the owner hotkey.
+fn advanced(state: &dyn StateRead, group: &LockGroup, mut lock: Lock, now: u64) -> Lock {
+    if !group.terms.owner
+        && !old_rules::locks::keeps_rough_sums(state)
+        && let Some(until) = FORMER_OWNERS.get(state, &(group.netuid, group.hotkey))
+        && lock.last_update < until
+    {
+        lock = lock.advanced(until, &LockTerms { owner: true, ..group.terms });
+    }
+    lock.advanced(now, &group.terms)
 }
 
 /// All locks on a subnet as `(coldkey, hotkey, lock)`, sorted by coldkey. Each lock has the values of its last change.
@@ -178,8 +195,7 @@ pub(crate) fn total_alpha(state: &dyn StateRead, netuid: u16, coldkey: &AccountI
 
 /// The alpha of a coldkey on a subnet that is neither locked nor collateral.
 pub fn available(state: &dyn StateRead, netuid: u16, coldkey: &AccountId, now: u64) -> Alpha {
-    let bound =
-        locked(state, netuid, coldkey, now).saturating_add(super::collateral::total(state, netuid, coldkey));
+    let bound = locked(state, netuid, coldkey, now).saturating_add(collateral::total(state, netuid, coldkey));
     total_alpha(state, netuid, coldkey).saturating_sub(bound)
 }
 
@@ -217,9 +233,40 @@ pub(crate) fn check_available(
 pub(crate) fn roll(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, now: u64) {
     let Some((hotkey, before)) = lock(state, netuid, coldkey) else { return };
     let group = group_of(state, netuid, coldkey, &hotkey);
-    let after = before.rolled(now, &group.terms);
+    let after = advanced(state, &group, before, now);
     sums::follow(state, &group, &before, &after);
     put(state, netuid, coldkey, &hotkey, after);
+}
+
+/// Call this before `new` replaces `old` as a subnet's owner hotkey.
+pub(crate) fn swap_roles(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
+    if netuid != ROOT && !old_rules::locks::keeps_rough_sums(state) {
+        // As in subtensor, a few locks are rolled now. More would cost too much, and catch up when they are next used.
+        let lockers = Vec::from_iter(lockers(state, netuid, old).take(MAX_ROLLED_LOCKERS.saturating_add(1)));
+        if lockers.len() <= MAX_ROLLED_LOCKERS {
+            for coldkey in &lockers {
+                roll(state, netuid, coldkey, now);
+            }
+        }
+        if old != new {
+            FORMER_OWNERS.put(state, &(netuid, *old), &now);
+        }
+    }
+    sums::swap_roles(state, netuid, old, new, now);
+}
+
+/// Whether a lock with this mass is too small to be made.
+fn is_too_small(state: &dyn StateRead, mass: Alpha) -> bool {
+    mass.units() < DUST && !old_rules::locks::ignores_collateral_and_dust(state)
+}
+
+/// The alpha of a coldkey on a subnet that its lock can cover.
+fn lockable(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> Alpha {
+    let total = total_alpha(state, netuid, coldkey);
+    if old_rules::locks::ignores_collateral_and_dust(state) {
+        return total;
+    }
+    total.saturating_sub(collateral::total(state, netuid, coldkey))
 }
 
 /// Adds `amount` to a coldkey's lock for a hotkey. Creates the lock if there is none.
@@ -236,13 +283,15 @@ pub(crate) fn add(
 
     let before = held.map_or(empty(now), |(_, lock)| lock);
     let after = Lock { mass: before.mass.saturating_add(amount), ..before };
-    ensure(total_alpha(state, netuid, coldkey) >= after.mass, CallError::InsufficientStakeForLock)?;
+    ensure(!is_too_small(state, after.mass), CallError::AmountTooLow)?;
+    ensure(lockable(state, netuid, coldkey) >= after.mass, CallError::InsufficientStakeForLock)?;
 
     roll(state, netuid, coldkey, now);
     let group = group_of(state, netuid, coldkey, hotkey);
     // `settled` gives a lock for the owner hotkey its full conviction.
     put(state, netuid, coldkey, hotkey, after.settled(group.terms.owner));
-    sums::add(state, &group, &Lock { mass: amount, ..empty(now) });
+    let conviction = if group.terms.owner { U64F64::from_int(amount.units()) } else { U64F64::ZERO };
+    sums::add(state, &group, &Lock { mass: amount, conviction, last_update: now });
     Ok(())
 }
 
@@ -285,6 +334,23 @@ pub(crate) fn redirect(
     sums::subtract(state, &old, &before);
     sums::add(state, &new, &after);
     Some(from)
+}
+
+/// Checks that a coldkey's lock does not vanish by losing its conviction in a move to another hotkey.
+pub(crate) fn check_redirect(
+    state: &dyn StateRead,
+    netuid: u16,
+    coldkey: &AccountId,
+    to: &AccountId,
+    now: u64,
+) -> Result<(), CallError> {
+    if !old_rules::locks::ignores_collateral_and_dust(state)
+        && let Some((from, before)) = lock_at(state, netuid, coldkey, now)
+    {
+        let after = for_hotkey(state, before, &from, to).settled(terms(state, netuid, to, false).owner);
+        ensure(before.mass.is_zero() || !is_empty(&after), CallError::AmountTooLow)?;
+    }
+    Ok(())
 }
 
 /// Returns the lock as it is after a move to another hotkey. Its conviction is lost if the two hotkeys have different
@@ -339,7 +405,7 @@ pub(crate) fn transfer(
     let receiver = lock_at(state, netuid, to, now);
 
     // Unlocked stake moves first. Only the rest takes a part of the lock with it, which the receiver must allow.
-    let unlocked = total_alpha(state, netuid, from).saturating_sub(sender.mass);
+    let unlocked = lockable(state, netuid, from).saturating_sub(sender.mass);
     let beyond_unlocked = amount.saturating_sub(unlocked);
     let has_other_lock = receiver.is_some_and(|(other, _)| other != target);
     ensure(beyond_unlocked.is_zero() || !has_other_lock, CallError::LockHotkeyMismatch)?;
@@ -353,6 +419,11 @@ pub(crate) fn transfer(
 
     // Both locks are written even if no mass moves, which rolls them to this block.
     let (receiver_hotkey, receiver) = receiver.unwrap_or((target, empty(now)));
+    let left = sender.mass.saturating_sub(mass);
+    let leaves_dust = !left.is_zero() && is_too_small(state, left);
+    let brings_dust = is_too_small(state, receiver.mass.saturating_add(mass));
+    ensure(mass.is_zero() || !(leaves_dust || brings_dust), CallError::AmountTooLow)?;
+
     let source = group_of(state, netuid, from, &hotkey);
     let destination = group_of(state, netuid, to, &receiver_hotkey);
     put(state, netuid, from, &hotkey, difference(sender, &moved).settled(source.terms.owner));
@@ -455,6 +526,9 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     LOCKS.clear(state, &netuid);
     LOCKERS.clear(state, &netuid);
     PERPETUAL_LOCKS.clear(state, &netuid);
+    if !old_rules::locks::keeps_rough_sums(state) {
+        FORMER_OWNERS.clear(state, &netuid);
+    }
     sums::forget_subnet(state, netuid);
 }
 

@@ -19,6 +19,7 @@ use taonet_subnets::{
 
 tables! {
     UNREPORTED_TAX: Table<u16, Taxed> = 190, "The tax that a subnet's pool has paid since its last epoch.";
+    REPORTED_TAX: Table<u16, Tao> = 192, "The TAO that it has paid before.";
 }
 
 /// The tax of one or more blocks.
@@ -35,6 +36,11 @@ pub struct Taxed {
 /// The tax that no event has reported yet.
 pub fn unreported(state: &dyn StateRead, netuid: u16) -> Option<Taxed> {
     UNREPORTED_TAX.get(state, &netuid)
+}
+
+/// All TAO that the tax has taken from a subnet's pool.
+pub fn total(state: &dyn StateRead, netuid: u16) -> Tao {
+    REPORTED_TAX.read(state, &netuid).saturating_add(unreported(state, netuid).unwrap_or_default().tao)
 }
 
 /// Takes one block's tax from `pool`, which the caller must store. Returns `None` if the pool is too small to pay.
@@ -68,6 +74,8 @@ pub(crate) fn report(state: &mut Overlay<'_>, netuid: u16) -> Option<Event> {
     }
 
     let Taxed { since, tao, alpha } = unreported(state, netuid)?;
+    let total = total(state, netuid);
+    REPORTED_TAX.put(state, &netuid, &total);
     UNREPORTED_TAX.remove(state, &netuid);
     Some(Event::PoolLiquidityTaxed {
         netuid,
@@ -76,4 +84,11 @@ pub(crate) fn report(state: &mut Overlay<'_>, netuid: u16) -> Option<Event> {
         tao_burned: tao,
         alpha_burned: alpha,
     })
+}
+
+/// Removes the total of a dissolved subnet.
+pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
+    if !old_rules::pools::has_no_tax(state) {
+        REPORTED_TAX.remove(state, &netuid);
+    }
 }

@@ -4,12 +4,12 @@
 //!
 //! Rules:
 //! 1. `alpha_out` is the alpha outside the pool. A buy adds the bought alpha to `alpha_out`. The buyer's whole payment,
-//!    including the fee, is added to the total of staked TAO and to the trading volume, as in subtensor.
+//!    including the fee, is added to the trading volume. Before runtime 608, all of it also counts as staked.
 //! 2. A sale subtracts the sold alpha from `alpha_out`. The proceeds of the sale are subtracted from the total of
 //!    staked TAO, and added to the trading volume.
 //! 3. The pool's TAO is in the subnet's account. A buyer's TAO moves there before the trade, and a seller is paid from
 //!    there.
-//! 4. If a buy is only partly filled, the coldkey keeps the unused TAO, except for a few RAO of rounding.
+//! 4. If a buy is only partly filled, the coldkey keeps the unused TAO.
 //! 5. The author of the block gets the whole fee. A buyer pays the fee in TAO, and a seller pays it in alpha. An alpha
 //!    fee is sold right after the user's own sale, without a further fee, and the author gets the TAO.
 //!
@@ -103,7 +103,7 @@ pub(crate) fn buy(
 
     count_buy(&mut subnet, amount, trade.paid_out);
     subnets::put_state(state, netuid, &subnet);
-    issuance::stake(state, amount);
+    issuance::stake(state, if old_rules::pools::keeps_remainders(state) { amount } else { trade.paid_in });
     Ok(trade)
 }
 
@@ -168,10 +168,11 @@ pub(crate) fn stake_into_subnet(
 ) -> Result<(Alpha, Event), CallError> {
     let Position { coldkey, hotkey, netuid } = position;
 
-    // The coldkey keeps its existential deposit, and pays only what the pool accepts within the limit price.
+    // The coldkey keeps its existential deposit, and gets back what the pool does not accept within the limit price.
     let affordable = amount.min(accounts::spendable(state, &coldkey));
     ensure(!affordable.is_zero() || amount.is_zero(), CallError::InsufficientBalance)?;
-    let tao_in = accepted(state, netuid, affordable, terms)?;
+    let is_refunded = !old_rules::pools::keeps_remainders(state);
+    let tao_in = if is_refunded { affordable } else { accepted(state, netuid, affordable, terms)? };
     accounts::transfer(state, &coldkey, &subnet_account(netuid), tao_in)?;
 
     // Trade, and add the bought alpha to the stake.
@@ -185,6 +186,10 @@ pub(crate) fn stake_into_subnet(
 
     // Bookkeeping: the fee, the subnet's flow of TAO, the coldkey's lock, and its root dividends.
     pay_author(state, block, netuid, fee)?;
+    if is_refunded {
+        let unused = tao_in.saturating_sub(trade.paid_in).saturating_sub(fee);
+        accounts::transfer(state, &subnet_account(netuid), &coldkey, unused)?;
+    }
     subnets::add_user_flow(state, netuid, trade.paid_in);
     maturity::note_purchase(state, netuid, trade.paid_in);
     locks::roll(state, netuid, &coldkey, block.number);
@@ -196,7 +201,7 @@ pub(crate) fn stake_into_subnet(
     Ok((alpha_out, Event::StakeAdded { coldkey, hotkey, tao_in, alpha_out, netuid, fee }))
 }
 
-/// Returns how much of `amount` the pool accepts. An unused remainder below the existential deposit is treated as a
+/// Before runtime 608: how much of `amount` the pool accepts. An unused remainder below the existential deposit is treated as a
 /// rounding error, and is included in the result (matches subtensor). Fails if the trade would take all alpha out of
 /// the pool: the price would then be 0, and limit prices would stop working.
 fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Result<Tao, CallError> {

@@ -15,6 +15,10 @@ flags! {
     recycles_all_tao before BurnedTao;
     /// A trade rounds in the trader's favor.
     rounds_for_traders before ExactTrades;
+    /// A purchase leaves a remainder below the existential deposit with the subnet, and all that it pays counts as staked.
+    keeps_remainders before RefundedPurchases;
+    /// A small nomination is removed even if it is locked or its sale fails, and the lock falls by as much.
+    forces_small_sales before BoundNominationsStay;
     /// The moving price of a subnet stands still while it does not emit.
     freezes_idle_prices before PricesAfterBaskets;
     /// A block settles root dividends at the end of its step, after the moving prices.

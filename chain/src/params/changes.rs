@@ -47,6 +47,11 @@ changes! {
     608 ExactBaskets "A basket keeps alpha that it cannot sell, and its buyers' fees go to the block's author.";
 
     // Stake, locks, children and baskets.
+    608 ExactLockSums "The sums of locks are exact, and a lock keeps the conviction that it had for a former owner.";
+    608 LocksBesideCollateral "The same alpha cannot be both locked and collateral, and a lock needs 100 units.";
+    608 BoundNominationsStay "A small nomination stays if it is locked, or cannot be sold.";
+    608 WholeCollateral "`add_collateral` locks all the alpha that it buys.";
+    608 RefundedPurchases "A buyer gets back every RAO that the pool does not take.";
     608 PromptChildren "`set_children` has no rate limit, and takes effect after at most one tempo.";
 
     // Weights, registration and subnets.

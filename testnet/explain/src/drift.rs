@@ -1,7 +1,7 @@
 //! Explains why the price of a subnet's alpha moved between two blocks.
 //!
 //! Rules:
-//! 1. Injected liquidity comes as TAO and alpha in the pool's ratio, so it does not move the price.
+//! 1. Injected liquidity comes as TAO and alpha in the pool's ratio, so it does not move the price. Nor does the tax.
 //! 2. All other TAO that entered or left the pool was traded: by the chain's buys, by accounts, or by the chain for
 //!    root's stakers, whose dividends it sells. The last part is what the others leave unexplained.
 //! 3. The share rule `flow` resets the count of the accounts' trades. Then they are not told apart from root's.
@@ -9,7 +9,7 @@
 use super::long_decimal;
 use serde::Serialize;
 use taonet_chain::{
-    ledger::{identities, params, subnets},
+    ledger::{identities, params, pool_tax, subnets},
     params::rules::Share,
     state::StateRead,
 };
@@ -29,6 +29,8 @@ pub struct Drift {
     pub prices: (f64, f64),
     /// The TAO that was added as liquidity.
     pub injected: i64,
+    /// The TAO that the tax on liquidity took.
+    pub taxed: i64,
     /// The TAO with which the chain bought alpha.
     pub chain_buys: i64,
     /// The purchases of accounts, registrations included, minus their sales. `None` under the share rule `flow`, which
@@ -49,6 +51,8 @@ pub fn drift(states: [&dyn StateRead; 2], blocks: (u64, u64), netuid: u16) -> Op
     };
     let injected = growth(|subnet| subnet.totals.tao_injected);
     let chain_buys = growth(|subnet| subnet.totals.tao_bought);
+    let [taxed_before, taxed_after] = states.map(|state| pool_tax::total(state, netuid));
+    let taxed = i64::try_from(taxed_after.saturating_sub(taxed_before).units()).unwrap_or(0);
 
     // The share rule `flow` resets the count of the accounts' trades, so the difference would mean nothing.
     let is_counted =
@@ -61,8 +65,12 @@ pub fn drift(states: [&dyn StateRead; 2], blocks: (u64, u64), netuid: u16) -> Op
         blocks,
         prices: (long_decimal(before.pool.price()), long_decimal(after.pool.price())),
         injected,
+        taxed,
         chain_buys,
         accounts,
-        root_dividends: growth(|subnet| subnet.pool.tao) - injected - chain_buys - accounts.unwrap_or(0),
+        root_dividends: growth(|subnet| subnet.pool.tao) + taxed
+            - injected
+            - chain_buys
+            - accounts.unwrap_or(0),
     })
 }

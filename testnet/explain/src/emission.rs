@@ -26,15 +26,19 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, BlockContext, Hash,
-    ledger::{claims::pay::Claimed, epochs, identities, issuance::issuance},
-    params::rules::Share,
+    ledger::{
+        claims::pay::Claimed,
+        epochs, identities,
+        issuance::{self, issuance},
+    },
+    params::rules::{Removal, Share},
     query,
     state::{Overlay, StateRead},
     step::{StepEvent, step_observed},
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
-    emission::{InjectionRule, ShareRule, price_shares, root_sells, shares},
+    emission::{Candidate, InjectionRule, ShareRule, price_shares, root_sells, shares},
     fixed::{I96F32, U64F64},
 };
 
@@ -53,6 +57,8 @@ pub struct Emission {
     pub refused: u64,
     /// TAO that was destroyed.
     pub destroyed: u64,
+    /// Whether that TAO was burned, and so still counts as issued. Otherwise it was recycled.
+    pub is_burned: bool,
     /// A description of the rule that divides the TAO among the subnets.
     pub share_rule: &'static str,
     /// A description of the rule that limits how much alpha is added to a pool along with the TAO.
@@ -76,7 +82,7 @@ pub(super) const BY_BLOCK_EMISSION: &str =
 const fn describe(rule: Share) -> &'static str {
     match rule {
         Share::PriceAndMiners => "moving price, reduced by the fraction of incentive withheld from the owner",
-        Share::Price => "moving price alone (February to autumn 2025)",
+        Share::Price => "moving price",
         Share::Flow => "net flow of TAO (winter 2025/26)",
     }
 }
@@ -85,6 +91,11 @@ impl Emission {
     /// The rule that `share_rule` describes.
     pub(super) fn share(&self) -> Option<Share> {
         Share::ALL.iter().copied().find(|rule| describe(*rule) == self.share_rule)
+    }
+
+    /// What became of the destroyed TAO, in a word.
+    pub(super) const fn removal(&self) -> &'static str {
+        if self.is_burned { "burned" } else { "recycled" }
     }
 
     /// Replaces shortened addresses by names.
@@ -137,7 +148,9 @@ pub struct SubnetEmission {
     pub price_share: f64,
     /// The fraction of the miners' incentive that the last epoch withheld from the owner's own miners.
     pub miner_burned: f64,
-    /// The subnet's share of the TAO, after the reduction for withheld incentive, and after the emission gate.
+    /// The fraction of the moving price that does not count, because the pool is shallow or its TAO is new.
+    pub discount: f64,
+    /// The subnet's share of the TAO, after the discount, any reduction for withheld incentive, and the emission gate.
     pub share: f64,
     /// Whether governance allows the subnet to get TAO.
     pub enabled: bool,
@@ -196,6 +209,7 @@ pub struct SetAside {
 /// The parts do not add up.
 pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, ExplainError> {
     let mut emission = Emission { block: trace.block, entries_checked: trace.entries, ..Emission::default() };
+    emission.is_burned = issuance::removal(state) == Removal::Burn;
     let mut subnets = BTreeMap::new();
     let newer = NewerRules::of(trace);
 
@@ -231,7 +245,9 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, E
     // The events do not contain the shares, so compute them again with the chain's functions.
     // The lists are matched by position. That relies on one `Offered` event for each entry of `subnets`, by
     // ascending netuid.
-    let all_shares = shares(share_rule, &candidates).into_iter().zip(price_shares(&candidates));
+    let plain =
+        Vec::from_iter(candidates.iter().map(|subnet| Candidate { discount: U64F64::ZERO, ..*subnet }));
+    let all_shares = shares(share_rule, &candidates).into_iter().zip(price_shares(&plain));
     for (subnet, (share, price_share)) in subnets.values_mut().zip(all_shares) {
         subnet.share = long_decimal(share);
         subnet.price_share = long_decimal(price_share);
@@ -314,6 +330,7 @@ fn add(
             subnet.moving_price = price_of(candidate.moving_price);
             subnet.price = long_decimal(input.price);
             subnet.miner_burned = wide_decimal(candidate.miner_burned);
+            subnet.discount = long_decimal(candidate.discount);
             subnet.enabled = candidate.emission_enabled;
             subnet.offered = wide_decimal(input.emission);
             subnet.root_proportion = wide_decimal(input.root_proportion);

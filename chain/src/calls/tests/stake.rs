@@ -449,3 +449,19 @@ fn a_small_nomination_that_is_paid_out_takes_its_lock_along() {
     assert_eq!(locks::lock(&state, 1, &account("//Two")), None);
     assert_eq!(violations(&state), []);
 }
+
+#[test]
+fn under_runtime_608_a_small_nomination_stays_while_it_is_locked() {
+    let base = crate::testing::newest_chain().state;
+    let mut state = Overlay::new(&base);
+    let (hotkey, eve) = (account("//val-b"), account("//Eve"));
+    with_network(&mut state, |network| network.nominator_min_required_stake = 100_000_000);
+    call(&mut state, 1, "//Eve", &add("//val-b", 1, TAO)).expect("works");
+    call(&mut state, 1, "//Eve", &Call::LockStake { hotkey, netuid: 1, amount: Alpha::new(1_000) })
+        .expect("works");
+
+    let most = stakes::stake(&state, 1, &hotkey, &eve).units() - 100_000_000;
+    assert_eq!(call(&mut state, 1, "//Eve", &remove("//val-b", 1, most)).map(|events| events.len()), Ok(1));
+    assert!(!stakes::stake(&state, 1, &hotkey, &eve).is_zero());
+    assert_eq!(violations(&state), []);
+}

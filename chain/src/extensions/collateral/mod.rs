@@ -119,6 +119,9 @@ pub(crate) fn add(
     check_owner(state, &position)?;
 
     let mut locked = alpha.min(collateral::free(state, &position));
+    if !old_rules::locks::ignores_collateral_and_dust(state) {
+        locked = locks::available_of(state, position.netuid, &position.coldkey, locked, block.number);
+    }
     let mut events = Vec::new();
 
     // Buy what the free stake does not cover, for its value at the moving price.
@@ -127,11 +130,16 @@ pub(crate) fn add(
     ensure(missing.is_zero() || price > U64F64::ZERO, CallError::InsufficientLiquidity)?;
     let tao = worth(missing, price);
     if !tao.is_zero() {
+        let locks_surplus = !old_rules::locks::leaves_surplus_free(state);
+        if locks_surplus {
+            stake::check_add(state, &position, tao, None)?;
+        }
+
         let (bought, added) = stake::buy_stake(state, block, position, tao, Some(Limit::whole(limit)))?;
         // A purchase stops at the existential deposit instead of failing.
         let is_whole = matches!(added, Event::StakeAdded { tao_in, .. } if tao_in == tao);
         ensure(is_whole, CallError::NotEnoughBalanceToStake)?;
-        locked = locked.saturating_add(bought.min(missing));
+        locked = locked.saturating_add(if locks_surplus { bought } else { bought.min(missing) });
         events.push(added);
     }
 

@@ -328,3 +328,24 @@ fn collateral_without_its_stake_is_a_violation() {
     chain.edit(|state| stakes::decrease(state, 1, &account(HOTKEY), &account(MINER), all));
     assert!(matches!(violations(&chain.state)[..], [crate::Violation::Collateral { .. }]));
 }
+
+#[test]
+fn under_runtime_608_alpha_is_either_locked_or_collateral_and_all_that_is_bought_is_collateral() {
+    let mut chain = start(&genesis(608, &[]));
+    chain.edit(|state| subnets::update(state, 1, |subnet| subnet.moving_price = I96F32::from_int(10)));
+    chain.succeeds(MINER, Call::TryAssociateHotkey { hotkey: account(HOTKEY) });
+    let lock = |amount| Call::LockStake { hotkey: account(HOTKEY), netuid: 1, amount };
+
+    // The moving price is above the pool's, so the purchase brings more than was asked for.
+    chain.succeeds(MINER, add(Alpha::whole(1)));
+    let bought = stake(&chain);
+    assert!(bought > Alpha::whole(1));
+    assert_eq!(locked(&chain), bought);
+    chain.refuses(MINER, lock(Alpha::new(100)), CallError::InsufficientStakeForLock);
+
+    chain.succeeds(MINER, Call::AddStake { hotkey: account(HOTKEY), netuid: 1, amount: Tao::whole(5) });
+    let free = stake(&chain).saturating_sub(bought);
+    chain.succeeds(MINER, lock(free));
+    chain.succeeds(MINER, add(Alpha::whole(1)));
+    assert_eq!(stake(&chain).saturating_sub(locked(&chain)), free);
+}

@@ -9,7 +9,7 @@
 //!    subnet's owner hotkey have separate sums too. These sums are stored under the *owner role* instead of under a
 //!    particular hotkey.
 //! 2. A sum changes with time in the same way as a single lock that has the same mass and conviction.
-//! 3. *Rolling* a lock or a sum updates it to the current block. By default, this module reproduces a flaw of
+//! 3. *Rolling* a lock or a sum updates it to the current block. Before runtime 608, this module reproduces a flaw of
 //!    subtensor. When a rolled lock has decayed, its decrease is subtracted from the sum, but the sum itself is not
 //!    rolled. The sum's `last_update` is still set to the current block. So two changes since the previous update never
 //!    reach the sum: the conviction that its locks gained, and the decay of its other locks. The parameter
@@ -25,6 +25,7 @@ use super::{
 use crate::{
     crypto::AccountId,
     ledger::{params, subnets::ROOT},
+    old_rules,
     state::{Overlay, StateRead},
 };
 use std::collections::BTreeMap;
@@ -113,11 +114,16 @@ fn rolled(state: &dyn StateRead, group: &LockGroup, now: u64) -> Lock {
     read(state, group).map_or(empty(now), |lock| lock.rolled(now, &group.terms))
 }
 
-/// Updates a sum after one of its locks was rolled from `before` to `after`.
+/// Updates a sum after one of its locks was rolled from `before` to `after`, which may be dust.
 pub(super) fn follow(state: &mut Overlay<'_>, group: &LockGroup, before: &Lock, after: &Lock) {
     let now = after.last_update;
+    let kept = after.settled(false);
+    if !old_rules::locks::keeps_rough_sums(state) {
+        return subtract(state, group, &difference(*after, &kept));
+    }
+
     // `difference` saturates, so `lost` is zero for a value that has grown.
-    let lost = difference(*before, after);
+    let lost = difference(*before, &kept);
 
     let is_exact = is_empty(&lost) || group.netuid == ROOT || params::network(state).exact_lock_sums;
     let total = if is_exact {
@@ -133,8 +139,10 @@ pub(super) fn follow(state: &mut Overlay<'_>, group: &LockGroup, before: &Lock, 
 /// Rolls a sum to the block `lock.last_update`, then adds the lock.
 pub(super) fn add(state: &mut Overlay<'_>, group: &LockGroup, lock: &Lock) {
     let total = sum(rolled(state, group, lock.last_update), lock);
-    // `settled` gives the owner's sum its full conviction, and turns a sum that is only dust into 0.
-    write(state, group, total.settled(group.terms.owner));
+    // `settled` gives the owner's sum its full conviction, and turns a sum that is only dust into 0. Under runtime 608,
+    // that waits until the sum is next rolled.
+    let is_settled = old_rules::locks::keeps_rough_sums(state);
+    write(state, group, if is_settled { total.settled(group.terms.owner) } else { total });
 }
 
 /// Rolls a sum to the block `lock.last_update`, then subtracts the lock.
@@ -193,7 +201,7 @@ fn conviction_on_root(state: &dyn StateRead, hotkey: &AccountId, now: u64) -> Ta
 /// Moves the sums when `new` replaces `old` as the subnet's owner hotkey. The sums of the owner role move to
 /// `old`, and the sums of `new` move to the owner role. The individual locks are not updated until they are next
 /// rolled.
-pub(crate) fn swap_roles(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
+pub(super) fn swap_roles(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
     // Root has no owner role.
     if netuid == ROOT {
         return;

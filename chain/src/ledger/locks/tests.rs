@@ -269,3 +269,44 @@ fn a_dissolved_subnet_leaves_no_lock_behind() {
     forget_subnet(&mut state, NETUID);
     assert_eq!(state.into_changes(), with_stake(&base).into_changes());
 }
+
+#[test]
+fn the_newest_runtime_has_exact_sums_and_no_tiny_locks() {
+    let base = crate::testing::newest_chain().state;
+    let mut state = with_stake(&base);
+    let (eve, val) = (account("//Eve"), account("//val-b"));
+    assert_eq!(add(&mut state, NETUID, &eve, &val, alpha(99), 1), Err(CallError::AmountTooLow));
+
+    add_lock(&mut state, "//Eve", "//val-b", 1_000_000, 1);
+    add_lock(&mut state, "//Ferdie", "//val-b", 1_000, 1);
+    roll(&mut state, NETUID, &account("//Ferdie"), 1 + TAU);
+    assert_eq!(conviction(&state, 1 + TAU), 368_247);
+
+    let receiver = account("//Dave");
+    set_accepts_locked_alpha(&mut state, &receiver, true);
+    for (amount, expected) in [(632_121 + 99, Err(CallError::AmountTooLow)), (632_121 + 100, Ok(()))] {
+        assert_eq!(transfer(&mut state, NETUID, &eve, &receiver, None, alpha(amount), 1 + TAU), expected);
+    }
+}
+
+#[test]
+fn locks_keep_the_conviction_that_they_had_for_a_former_owner_however_many_they_are() {
+    let base = crate::testing::newest_chain().state;
+    let owner = owner_hotkey(&base, NETUID).expect("an owner hotkey");
+    let successor = account("//val-b");
+
+    let convictions = [MAX_ROLLED_LOCKERS, MAX_ROLLED_LOCKERS + 1].map(|count| {
+        let mut state = Overlay::new(&base);
+        let lockers = Vec::from_iter((0..count).map(|index| account(&format!("//locker{index}"))));
+        for coldkey in &lockers {
+            stakes::increase(&mut state, NETUID, &owner, coldkey, alpha(1_000_000));
+            add(&mut state, NETUID, coldkey, &owner, alpha(1_000_000), 1).expect("enough stake");
+        }
+
+        swap_roles(&mut state, NETUID, &owner, &successor, 1 + TAU);
+        let subnet = subnets::subnet(&state, NETUID).expect("the subnet");
+        subnets::put_subnet(&mut state, NETUID, &Subnet { owner_hotkey: Some(successor), ..subnet });
+        lock_at(&state, NETUID, &lockers[0], 1 + TAU).map(|(_, lock)| lock.conviction.to_u64())
+    });
+    assert_eq!(convictions, [Some(367_879); 2]);
+}

@@ -194,7 +194,8 @@ pub fn emission(emission: &Emission, rules: &NewerRules, formulas: bool) -> Stri
         step!(page, "", "{} τ left in subnet accounts: an alpha purchase failed", tokens(emission.refused));
     }
     if formulas || amount(emission.destroyed) != amount(0) {
-        step!(page, "", "{} τ recycled: the remainder that went to no subnet", tokens(emission.destroyed));
+        let removal = emission.removal();
+        step!(page, "", "{} τ {removal}: the remainder that went to no subnet", tokens(emission.destroyed));
     }
 
     let verdict = match (emission.root_sells, emission.subnets.iter().any(|subnet| subnet.set_aside.root > 0))
@@ -215,12 +216,19 @@ pub fn emission(emission: &Emission, rules: &NewerRules, formulas: bool) -> Stri
         page.formula("share = moving price × (1 − withheld), normalized; TAO = share × minted");
     }
 
+    // Under the rule `price`, withheld incentive has no effect, but the pool's discount can have one.
+    let is_discounted = share_rule == Some(Share::Price);
+    let reduction = if is_discounted { "DISCOUNT" } else { "WITHHELD" };
+    if is_discounted {
+        page.formula("share = moving price × (1 − discount for a shallow pool or new TAO), normalized");
+    }
+
     let row = |subnet: &SubnetEmission| {
         [
             title(subnet),
             page.prices()(subnet.moving_price),
             percent(subnet.price_share),
-            percent(subnet.miner_burned),
+            percent(if is_discounted { subnet.discount } else { subnet.miner_burned }),
             percent(subnet.share),
             if subnet.enabled { tokens(subnet.offered.round() as u64) } else { "switched off".into() },
         ]
@@ -228,9 +236,9 @@ pub fn emission(emission: &Emission, rules: &NewerRules, formulas: bool) -> Stri
     let rows: Vec<_> = emission.subnets.iter().map(row).collect();
     page.table_dropping(
         2,
-        ["SUBNET", "MOVING PRICE(τ)", "OF ALL", "WITHHELD", "SHARE", "GETS(τ)"],
+        ["SUBNET", "MOVING PRICE(τ)", "OF ALL", reduction, "SHARE", "GETS(τ)"],
         &rows,
-        &["OF ALL", "WITHHELD"],
+        &["OF ALL", reduction],
     );
 
     // Point out where the moving price keeps a subnet's share down.

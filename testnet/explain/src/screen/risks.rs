@@ -371,7 +371,7 @@ pub fn halving(halving: &Halving) -> String {
         row("τ spent by the chain to buy alpha", &|emission| emission.spent),
     ];
     rows.extend(unless_zero(row("τ left in subnet accounts", &|emission| emission.refused)));
-    rows.extend(unless_zero(row("τ recycled", &|emission| emission.destroyed)));
+    rows.extend(unless_zero(row(&format!("τ {}", now.removal()), &|emission| emission.destroyed)));
     rows.extend([
         row("α for miners", &|emission| alpha(emission, |subnet| subnet.set_aside.miners)),
         row("α for validators and stakers", &|emission| {

@@ -24,8 +24,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::{collections::BTreeMap, fmt, ops::RangeInclusive, str::FromStr};
 use taonet_chain::{
     AccountId, Genesis, Keypair,
-    genesis::{CopiedEmission, GenesisAccount, GenesisSubnet, ParamTexts, SubnetHistory},
-    params::{names, revisions::Correction},
+    genesis::{CopiedEmission, GenesisAccount, GenesisSubnet, ParamText, ParamTexts, SubnetHistory},
+    params::{Param, ParamId, names, revisions::Correction},
 };
 use taonet_subnets::{
     amount::{Alpha, MAX_SUPPLY, Tao},
@@ -301,9 +301,10 @@ impl NetworkSpec {
         }
 
         // Find the prices of the placeholders at which the subnet gets its share.
+        let half_depth = half_depth(genesis);
         let price = |subnet: &SubnetSpec| {
             let (tao, alpha) = subnet.reserves();
-            tao.units() as f64 / alpha.units().max(1) as f64
+            discounted(tao.units() as f64 / alpha.units().max(1) as f64, tao, half_depth)
         };
         let rivals = self
             .subnets
@@ -311,7 +312,8 @@ impl NetworkSpec {
             .filter(|subnet| subnet.started && subnet.market.spec().is_none())
             .map(price)
             .collect();
-        let prices = Prices { own: price(subnet), rivals, has_gate: self.runtime().emission_gate };
+        let prices =
+            Prices { own: price(subnet), rivals, half_depth, has_gate: self.runtime().emission_gate };
         let others = prices.others_for(market.share() as f64 / WHOLE as f64).ok_or_else(|| {
             subnet.refusal(
                 "market.share",
@@ -342,6 +344,25 @@ impl NetworkSpec {
     }
 }
 
+/// The parameter `flow_price_liquidity_k`, in RAO. Building the genesis reports an invalid value.
+fn half_depth(genesis: &Genesis) -> f64 {
+    let parse = |(name, text): (&String, &ParamText)| {
+        Param::by_name(name).filter(|param| param.id == ParamId::flow_price_liquidity_k)?.parse(&text.0)
+    };
+    genesis.params.iter().find_map(parse).unwrap_or(0) as f64
+}
+
+/// What counts of the price of a pool with this TAO. The TAO of a genesis is mature.
+fn discounted(price: f64, tao: Tao, half_depth: f64) -> f64 {
+    let tao = tao.units().max(1) as f64;
+    price * (tao / (tao + half_depth))
+}
+
+/// The TAO in the pool of a placeholder subnet.
+fn placeholder_pool(price: f64) -> Tao {
+    Tao::new((OTHER_POOL.units() as f64 * price.clamp(1e-6, 1.0)) as u64)
+}
+
 fn placeholder_owner() -> Result<AccountId, taonet_chain::KeyError> {
     Ok(Keypair::from_uri("//market//others")?.account())
 }
@@ -357,7 +378,7 @@ fn placeholder_subnet(netuid: u16, name: &str, price: f64, owner: AccountId) -> 
         name: name.to_owned(),
         owner,
         owner_hotkey: owner,
-        tao: Tao::new((OTHER_POOL.units() as f64 * price.clamp(1e-6, 1.0)) as u64),
+        tao: placeholder_pool(price),
         alpha: Alpha::new(OTHER_POOL.units()),
         started: true,
         params: ParamTexts::from(params.map(|(name, value)| (name.to_owned(), value.into()))),
@@ -374,23 +395,33 @@ fn placeholder_subnet(netuid: u16, name: &str, price: f64, owner: AccountId) -> 
 /// A stored chain is found by the hash of that genesis, so every bit of the result must stay. That is why
 /// [`Prices::share`] takes an exact cube, and not the rounded power of [`taonet_subnets::emission::gate`].
 struct Prices {
-    /// The price of the subnet that has the market.
+    /// The discounted price of the subnet that has the market.
     own: f64,
-    /// The prices of the other described subnets that are started.
+    /// The discounted prices of the other described subnets that are started.
     rivals: Vec<f64>,
+    half_depth: f64,
     has_gate: bool,
 }
 
 impl Prices {
-    /// All prices, if those of the two placeholders add up to `others`.
+    /// The discounted price of a placeholder.
+    fn counted(&self, price: f64) -> f64 {
+        discounted(price, placeholder_pool(price), self.half_depth)
+    }
+
+    /// All discounted prices, if the plain ones of the two placeholders add up to `others`.
     fn all(&self, others: f64) -> impl Iterator<Item = f64> {
-        self.rivals.clone().into_iter().chain([self.own, others * (1.0 - BAR), others * BAR])
+        self.rivals.clone().into_iter().chain([
+            self.own,
+            self.counted(others * (1.0 - BAR)),
+            self.counted(others * BAR),
+        ])
     }
 
     /// The bar of the emission gate: the subnet's own price, or that of the smaller placeholder if it is higher. If the
     /// subnet's price falls later, the placeholder takes over, so the bar never gets tiny.
     fn bar(&self, others: f64) -> f64 {
-        self.own.max(others * BAR)
+        self.own.max(self.counted(others * BAR))
     }
 
     /// The value of `emission_bar_rank` that chooses this bar.
@@ -414,6 +445,11 @@ impl Prices {
         let mut high = 2.0 * self.own / share;
         if self.share(low) < share {
             return None;
+        }
+
+        // A discount can leave the placeholders too little.
+        while self.share(high) > share {
+            high *= 2.0;
         }
 
         for _ in 0..64 {
@@ -446,7 +482,7 @@ mod tests {
     fn both(head: &str, share: &str, defaults: Defaults) -> [Genesis; 2] {
         ["", "[[subnet]]\nname = 'rival'\ntao = 4"].map(|rival| {
             let text = format!(
-                "{head}\n[network]\nauthorities = 1\n[[subnet]]\nname = 's'\nmarket.share = '{share}'\n{rival}"
+                "{head}\nnetwork.authorities = 1\n[[subnet]]\nname = 's'\nmarket.share = '{share}'\n{rival}"
             );
             let mut setup = read_setup(&text).expect(&text);
             setup.network.defaults = defaults;
@@ -490,9 +526,16 @@ mod tests {
     #[test]
     fn every_runtime_gives_a_market_its_share() {
         for runtime in Runtime::ALL.iter().map(|runtime| runtime.number) {
+            let mut heads = vec![format!("runtime = {runtime}")];
+            if runtime >= 608 {
+                heads.push(format!(
+                    "runtime = {runtime}\nnetwork.params.flow_price_liquidity_k = 1_000_000_000_000"
+                ));
+            }
+
             for percent in [0.001, 0.21, 2.0, 12.0, 50.0] {
                 for genesis in
-                    both(&format!("runtime = {runtime}"), &format!("{percent}%"), Defaults::Current)
+                    heads.iter().flat_map(|head| both(head, &format!("{percent}%"), Defaults::Current))
                 {
                     let found = offered_percent(&genesis);
                     let error = (found / percent - 1.0).abs();
