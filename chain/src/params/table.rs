@@ -36,7 +36,6 @@ use crate::error::CallError;
 use borsh::{BorshDeserialize, BorshSerialize};
 
 const U64_MAX: i128 = u64::MAX as i128;
-const I128_MAX: i128 = i128::MAX;
 const ALL_RAO: i128 = taonet_subnets::amount::MAX_SUPPLY as i128;
 
 /// Defines the structs of parameters, their defaults, the constants of [`ParamId`], and the entries of the registry.
@@ -488,8 +487,8 @@ params! {
         "Whether taonet's committed weights count when the SDK's do, not an epoch earlier.";
     1_108 pool_claim_block u64 = 0, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "In a dissolution, the pool's alpha has a claim only if the subnet was created after this block.";
-    1_110 flow_price_maturity_lambda u128 = 0, 0..=I128_MAX Fixed64 Network Root, Open Free, ValueNotInBounds
-        as "FlowPriceMaturityLambda" since SharesByPool
+    1_110 flow_price_maturity_lambda u128 = 0, 0..=18_446_744_073_709_551_616_000 Fixed64 Network Root, Open Free,
+        ValueNotInBounds as "FlowPriceMaturityLambda" since SharesByPool
         "How much the TAO that has recently entered a pool lowers its subnet's share of the emission; 0 is off.";
     1_111 flow_price_liquidity_k u64 = 0, 0..=U64_MAX Rao Network Root, Open Free, ValueNotInBounds
         as "FlowPriceLiquidityK" since SharesByPool
