@@ -553,7 +553,7 @@ impl Call {
     /// Whether the call has no fee. In a native transaction, such a call can enter a block only if it succeeds.
     pub fn is_free(&self) -> bool {
         match self {
-            // An oversized certificate is ignored, not rejected. Under revision 1 such a call pays a fee. The chain
+            // Old runtimes ignore an oversized certificate. Under revision 1 such a call pays a fee. The chain
             // asks `calls::is_free`, which knows the revision.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
             Call::ProxyAnnounced { .. } => false,

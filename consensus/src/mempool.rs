@@ -438,16 +438,16 @@ impl Mempool {
 
     /// Refuses a transaction whose tag another one has (rule 13).
     fn check_tag(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), Error> {
-        let Some(tag) = entry.tag else { return Ok(()) };
         let own = (entry.account(), entry.nonce());
 
         // A transaction is ready if it waits behind no nonce gap.
         let is_ready = |(account, nonce)| nonce <= self.next_nonce(state, &account);
-        let holders =
-            self.tags.range((tag, AccountId([0; 32]), 0)..=(tag, AccountId([u8::MAX; 32]), u64::MAX));
+        let holders = entry.tags.iter().flat_map(|&tag| {
+            self.tags.range((tag, AccountId([0; 32]), 0)..=(tag, AccountId([u8::MAX; 32]), u64::MAX))
+        });
         let mut others = holders.map(|&(_, account, nonce)| (account, nonce)).filter(|other| *other != own);
 
-        if is_ready(own) && others.any(is_ready) { Err(Error::Conflict) } else { Ok(()) }
+        if others.any(is_ready) && is_ready(own) { Err(Error::Conflict) } else { Ok(()) }
     }
 
     /// Checks that the account's queue can take this transaction (rules 3, 5, 9 and 10), and that the account can pay
@@ -515,7 +515,7 @@ impl Mempool {
         let replaced = self.remove(&account, entry.nonce());
 
         self.known.insert(entry.id);
-        self.tags.extend(entry.tag.map(|tag| (tag, account, entry.nonce())));
+        self.tags.extend(entry.tags.iter().map(|&tag| (tag, account, entry.nonce())));
         self.bytes += entry.size;
         self.first_expiry = self.first_expiry.min(entry.transaction.body.valid_until);
 
@@ -534,7 +534,7 @@ impl Mempool {
     fn uncount(&mut self, entry: &Entry) {
         self.known.remove(&entry.id);
         self.bytes -= entry.size;
-        if let Some(tag) = entry.tag {
+        for &tag in &entry.tags {
             self.tags.remove(&(tag, entry.account(), entry.nonce()));
         }
     }

@@ -253,7 +253,12 @@ pub fn subnet_to_prune(subnets: &[SubnetSlot], now: u64, immunity: u64) -> Optio
 /// Parts are rounded down. The leftover units then go to the claims with the largest remainders, one unit per claim, so
 /// the parts sum to the pot exactly. If two remainders are equal, the earlier claim wins.
 pub fn divide_pot(pot: Tao, claims: &[u64]) -> Vec<Tao> {
-    let total: u128 = claims.iter().map(|&claim| u128::from(claim)).sum();
+    divide_part_of_pot(pot, claims, 0)
+}
+
+/// Like [`divide_pot`], beside a claim that is not paid. The parts add up to the claims' share of the pot, rounded down.
+pub fn divide_part_of_pot(pot: Tao, claims: &[u64], unpaid: u64) -> Vec<Tao> {
+    let total: u128 = claims.iter().chain([&unpaid]).map(|&claim| u128::from(claim)).sum();
     if total == 0 {
         return vec![Tao::ZERO; claims.len()];
     }
@@ -262,7 +267,7 @@ pub fn divide_pot(pot: Tao, claims: &[u64]) -> Vec<Tao> {
     let product = |claim: u64| u128::from(pot.units()) * u128::from(claim);
     let floor = |claim: u64| u64::try_from(product(claim) / total).unwrap_or(u64::MAX);
     let mut parts: Vec<u64> = claims.iter().map(|&claim| floor(claim)).collect();
-    let left = pot.units().saturating_sub(parts.iter().fold(0, |sum, part| part.saturating_add(sum)));
+    let left = claims.iter().map(|&claim| product(claim) % total).sum::<u128>() / total;
 
     // The sort is stable, so of equal remainders the earlier claim comes first.
     let mut by_remainder: Vec<(u128, &mut u64)> =

@@ -7,8 +7,8 @@
 //! Rules:
 //! 1. The creator pays the *lock cost* into the subnet's account. The subnet's pool starts with this TAO, at the median
 //!    alpha price of all subnets.
-//! 2. When the limit of subnets is reached, the subnet with the lowest moving price is dissolved, and its netuid goes
-//!    to the new subnet. Subnets in their immunity period are exempt.
+//! 2. When the limit of subnets is reached, the subnet with the lowest moving price is dissolved, which frees its
+//!    netuid. Subnets in their immunity period are exempt. A new subnet takes the lowest free netuid.
 //! 3. The creator owns the subnet. The hotkey named in the call gets UID 0 and becomes the owner hotkey. Root
 //!    validators make that hotkey their child, which gives it their stake weight.
 //! 4. Each creation doubles the lock cost. The call fails if another subnet was created after the call was signed
@@ -22,7 +22,7 @@
 use super::{dissolve, keys, prelude::*};
 use crate::{
     ledger::{identities::SubnetIdentity, registration, subnets::Creation},
-    params::SubnetParams,
+    params::{ParamId, Setting, SubnetParams},
     query::Price,
     transaction::Body,
 };
@@ -75,14 +75,15 @@ pub(crate) fn check_price_signed(state: &dyn StateRead, body: &Body) -> Result<(
     ensure(!was_raised, CallError::LockCostHasRisen)
 }
 
-/// Creates a subnet with `origin` as its owner and `hotkey` as its owner hotkey.
+/// Creates a subnet with `caller` as its owner and `hotkey` as its owner hotkey.
 pub(super) fn register_network(
     state: &mut Overlay<'_>,
     now: u64,
-    origin: &AccountId,
+    caller: Origin<'_>,
     hotkey: &AccountId,
     identity: Option<&SubnetIdentity>,
 ) -> CallResult {
+    let origin = caller.account;
     check_creator(state, now, origin, hotkey)?;
     // Runtime 495 checks the identity this early. Under runtime 425, an invalid one fails only in `store_identity`
     // below.
@@ -93,7 +94,7 @@ pub(super) fn register_network(
     let (cost, new_netuid) = check_creation(state, now, origin)?;
     let (netuid, mut events) = match new_netuid {
         NewNetuid::Free(netuid) => (netuid, Vec::new()),
-        NewNetuid::Occupied(netuid) => prune(state, netuid, origin)?,
+        NewNetuid::Occupied(netuid) => prune(state, now, netuid, origin)?,
     };
 
     // The new token starts at the median price of the existing subnets. This comes after the pruning, so that the
@@ -127,6 +128,10 @@ pub(super) fn register_network(
 
     // The owner hotkey is the first neuron. Root validators lend it their stake weight.
     registration::append(state, netuid, hotkey, now);
+    if caller.is_extrinsic && !old_rules::subnets_495::has_fewer_records(state) {
+        events.extend(first_settings(netuid, &values));
+        events.push(Event::SubnetOwnerHotkeySet { netuid, hotkey: *hotkey });
+    }
     if let Some(identity) = identity {
         events.extend(store_identity(state, netuid, identity)?);
     }
@@ -137,9 +142,28 @@ pub(super) fn register_network(
     Ok(events)
 }
 
+/// The events with which subtensor reports some parameters of a new subnet.
+fn first_settings(netuid: u16, values: &SubnetParams) -> impl Iterator<Item = Event> {
+    let reported = [
+        ParamId::registration_allowed,
+        ParamId::max_allowed_uids,
+        ParamId::max_allowed_validators,
+        ParamId::min_allowed_weights,
+        ParamId::immunity_period,
+    ];
+    let settings =
+        reported.into_iter().filter_map(|param| Some(Setting { param, value: values.get(param)? }));
+    settings.map(move |setting| Event::ParamSet { netuid: Some(netuid), setting })
+}
+
 /// Dissolves the subnet `netuid` to make room for a subnet of `creator`. Returns the netuid for the new subnet, and the
 /// events.
-fn prune(state: &mut Overlay<'_>, netuid: u16, creator: &AccountId) -> Result<(u16, Vec<Event>), CallError> {
+fn prune(
+    state: &mut Overlay<'_>,
+    now: u64,
+    netuid: u16,
+    creator: &AccountId,
+) -> Result<(u16, Vec<Event>), CallError> {
     let price = subnets::state_of(state, netuid).unwrap_or_default().moving_price;
     let moving_price = Tao::new(Price::from(price.convert::<U64F64>()).rao);
     let name = identities::subnet_name(state, netuid);
@@ -148,7 +172,8 @@ fn prune(state: &mut Overlay<'_>, netuid: u16, creator: &AccountId) -> Result<(u
     events.extend(dissolve::dissolve(state, netuid));
 
     // If the dissolution takes several blocks, the old subnet still has its netuid.
-    let free = if subnets::exists(state, netuid) { free_netuid(state) } else { Some(netuid) };
+    let is_reused = !subnets::exists(state, netuid) && old_rules::subnets_495::frees_netuid_at_once(state);
+    let free = if is_reused { Some(netuid) } else { free_netuid(state, now) };
     Ok((free.ok_or(CallError::SubnetLimitReached)?, events))
 }
 
@@ -163,7 +188,7 @@ pub(crate) fn create_subnet(
 ) {
     let remains = subnets::remains(state, netuid);
     let values = match &remains {
-        Some(remains) => dissolve::inherited(values.clone(), &remains.params),
+        Some(remains) => dissolve::inherited(state, values.clone(), &remains.params),
         None => values.clone(),
     };
 
@@ -189,7 +214,7 @@ pub(super) fn check_creation(
     let new_netuid = if dissolve::live(state).len() >= usize::from(network.subnet_limit) {
         dissolve::weakest_subnet(state, now).map(NewNetuid::Occupied)
     } else {
-        free_netuid(state).map(NewNetuid::Free)
+        free_netuid(state, now).map(NewNetuid::Free)
     };
     let new_netuid = new_netuid.ok_or(CallError::SubnetLimitReached)?;
 
@@ -224,10 +249,15 @@ pub(crate) fn check_creation_rate(state: &dyn StateRead, now: u64) -> Result<(),
     ensure(params::has_waited(last, now, limit), CallError::NetworkTxRateLimitExceeded)
 }
 
-/// The lowest netuid that no subnet has. Netuid 0 belongs to root.
-fn free_netuid(state: &dyn StateRead) -> Option<u16> {
+/// The lowest netuid that no subnet has. Netuid 0 belongs to root, and one that governance has freed in block `now`
+/// stays taken until that block ends.
+fn free_netuid(state: &dyn StateRead, now: u64) -> Option<u16> {
     let taken = subnets::netuids(state);
-    (1..=u16::MAX).find(|netuid| taken.binary_search(netuid).is_err())
+    let was_just_freed = |netuid| {
+        !old_rules::subnets_495::frees_netuid_at_once(state)
+            && !params::has_waited(params::owner_clock(state, netuid, params::DISSOLVED), now, 1)
+    };
+    (1..=u16::MAX).find(|netuid| taken.binary_search(netuid).is_err() && !was_just_freed(*netuid))
 }
 
 /// All symbols in their order.

@@ -36,7 +36,6 @@ use crate::{
     ledger::{
         channels::Channel,
         epochs::Mechanism,
-        neurons::Certificate,
         null::is_null,
         proxies::{Grant, Pure},
         suspension,
@@ -241,11 +240,11 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
             swap_coldkey::swap_by_root(state, now, caller, old_coldkey, new_coldkey)
         }
 
-        Call::RegisterNetwork { hotkey } => create::register_network(state, now, origin, hotkey, None),
+        Call::RegisterNetwork { hotkey } => create::register_network(state, now, caller, hotkey, None),
         Call::RegisterNetworkWithIdentity { hotkey, identity } => {
-            create::register_network(state, now, origin, hotkey, identity.as_deref())
+            create::register_network(state, now, caller, hotkey, identity.as_deref())
         }
-        Call::DissolveNetwork { netuid } => dissolve::dissolve_network(state, caller, *netuid),
+        Call::DissolveNetwork { netuid } => dissolve::dissolve_network(state, now, caller, *netuid),
         Call::StartCall { netuid } => owner::start_call(state, now, origin, *netuid),
         Call::SetSubnetIdentity { netuid, identity } => {
             owner::set_subnet_identity(state, origin, *netuid, identity)
@@ -289,9 +288,9 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::SetMinCollateral { netuid, hotkey, min_locked } => {
             collateral::set_floor(state, position(hotkey, netuid), *min_locked)
         }
-        Call::ServeAxon { netuid, axon } => serve::serve_axon(state, now, origin, *netuid, axon, None),
+        Call::ServeAxon { netuid, axon } => serve::serve_axon(state, now, origin, *netuid, axon, &[]),
         Call::ServeAxonTls { netuid, axon, certificate } => {
-            serve::serve_axon(state, now, origin, *netuid, axon, Certificate::read(certificate))
+            serve::serve_axon(state, now, origin, *netuid, axon, certificate)
         }
         Call::ServePrometheus { netuid, prometheus } => {
             serve::serve_prometheus(state, now, origin, *netuid, prometheus)

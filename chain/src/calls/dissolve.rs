@@ -19,10 +19,12 @@
 //!    more TAO, even if they bought just before the dissolution. The exception does not apply if `payout_rule` is
 //!    `fair`.
 //! 3. If the subnet was created before `network_registration_start_block`, its owner gets the lock cost back, minus the
-//!    value of the owner's cut in the last epoch. In runtime 495, all cuts of the owner count.
+//!    value of all the owner's cuts. Unless that leaves nothing, the owner also gets the rest of the pool's TAO, except
+//!    for the part of the alpha that the protocol has bought.
 //! 4. The TAO that remains in the subnet's account is recycled, except for the existential deposit.
-//! 5. The subnet's data is removed. The next subnet with the same netuid inherits three things (matches subtensor):
-//!    some parameters ([`inherited`]), the root proportion, and the auto-stake hotkeys of coldkeys.
+//! 5. The subnet's data is removed. The next subnet with the same netuid inherits four things (matches subtensor):
+//!    two parameters ([`inherited`]), most rate limits of the owner, the root proportion, and the auto-stake hotkeys of
+//!    coldkeys.
 //!
 //! A subnet with very many stakers is dissolved over several blocks. Meanwhile its token is not traded and it gets no
 //! emission. The first blocks add up the stake of all hotkeys. Each later block pays some stakers and removes some
@@ -48,9 +50,10 @@ use crate::{
     },
     params::SubnetParams,
 };
+use std::collections::BTreeMap;
 use taonet_subnets::{
     fixed::U96F32,
-    registration::{SubnetSlot, divide_pot, subnet_to_prune},
+    registration::{SubnetSlot, divide_part_of_pot, subnet_to_prune},
 };
 
 /// The batch size of a dissolution that takes several blocks. Nobody pays a fee for this work, so it must be bounded.
@@ -64,12 +67,20 @@ const PER_HOLDER: u64 = 16;
 const PER_ENTRY: u64 = 5;
 
 /// Dissolves a subnet. Only governance can call this.
-pub(super) fn dissolve_network(state: &mut Overlay<'_>, origin: Origin<'_>, netuid: u16) -> CallResult {
+pub(super) fn dissolve_network(
+    state: &mut Overlay<'_>,
+    now: u64,
+    origin: Origin<'_>,
+    netuid: u16,
+) -> CallResult {
     ensure_sudo(state, origin)?;
     ensure(netuid != ROOT && subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     let is_dissolving = subnets::is_dissolving(state, netuid);
     ensure(!is_dissolving || old_rules::subnet_calls::may_dissolve_again(state), CallError::SubnetNotExists)?;
 
+    if !old_rules::subnets_495::frees_netuid_at_once(state) {
+        params::set_owner_clock(state, netuid, params::DISSOLVED, now);
+    }
     Ok(dissolve(state, netuid))
 }
 
@@ -248,8 +259,8 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     // Pay the stakers and the owner, and recycle the TAO that is left. The order matters: the refund is limited to what
     // the stakers leave in the account, and both payments read data that is removed below.
     claims::forget_subnet(state, netuid);
-    pay_holders(state, netuid);
-    refund_lock(state, netuid);
+    let left = pay_holders(state, netuid);
+    refund_lock(state, netuid, &left);
     let subnet = subnets::state_of(state, netuid).unwrap_or_default();
     issuance::unstake(state, subnet.pool.tao);
     recycle_rest(state, netuid);
@@ -279,28 +290,48 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
 }
 
 /// The parameters of a new subnet that reuses the netuid of a dissolved subnet.
-pub(super) fn inherited(fresh: SubnetParams, old: &SubnetParams) -> SubnetParams {
-    SubnetParams {
-        recycle_withheld: old.recycle_withheld,
-        owner_cut_enabled: old.owner_cut_enabled,
-        min_non_immune_uids: old.min_non_immune_uids,
-        min_childkey_take: old.min_childkey_take,
-        root_claim_threshold: old.root_claim_threshold,
-        ..fresh
-    }
+pub(super) fn inherited(state: &dyn StateRead, mut fresh: SubnetParams, old: &SubnetParams) -> SubnetParams {
+    fresh.owner_cut_enabled = old.owner_cut_enabled;
+    fresh.root_claim_threshold = old.root_claim_threshold;
+    old_rules::subnets_495::inherit_more(state, &mut fresh, old);
+    fresh
+}
+
+/// What the stakers leave of a pool's TAO.
+struct Leftover {
+    all: Tao,
+    /// The part for the alpha that the protocol has bought.
+    for_bought_alpha: Tao,
 }
 
 /// Divides the TAO of the pool. The protocol's share stays in the subnet's account.
-fn pay_holders(state: &mut Overlay<'_>, netuid: u16) {
-    let pot = subnets::state_of(state, netuid).unwrap_or_default().pool.tao;
+fn pay_holders(state: &mut Overlay<'_>, netuid: u16) -> Leftover {
+    let subnet = subnets::state_of(state, netuid).unwrap_or_default();
+    let pot = subnet.pool.tao;
     let holders = stakes::final_claims(state, netuid);
     let protocol = protocol_claim(state, netuid);
+    let claims = Vec::from_iter(holders.iter().map(|(_, claim)| claim.units()));
 
-    // The protocol's claim comes last, so the `zip` leaves its part unpaid.
-    let claims: Vec<u64> = holders.iter().map(|(_, claim)| claim.units()).chain([protocol.units()]).collect();
-    for ((coldkey, _), part) in holders.iter().zip(divide_pot(pot, &claims)) {
-        pay(state, netuid, coldkey, part);
+    let payments = old_rules::subnets_495::dissolution_payments(state, pot, &holders, protocol)
+        .unwrap_or_else(|| {
+            let mut sums = BTreeMap::<AccountId, Tao>::new();
+            for ((coldkey, _), part) in holders.iter().zip(divide_part_of_pot(pot, &claims, protocol.units()))
+            {
+                let sum = sums.entry(*coldkey).or_default();
+                *sum = sum.saturating_add(part);
+            }
+            sums.into_iter().collect()
+        });
+
+    let mut left = pot;
+    for (coldkey, amount) in payments {
+        pay(state, netuid, &coldkey, amount);
+        left = left.saturating_sub(amount);
     }
+
+    let total: u128 = claims.into_iter().chain([protocol.units()]).map(u128::from).sum();
+    let bought = u128::from(pot.units()) * u128::from(subnet.protocol_alpha.units()) / total.max(1);
+    Leftover { all: left, for_bought_alpha: u64::try_from(bought).map_or(pot, Tao::new) }
 }
 
 /// The protocol's alpha on a subnet. This is the alpha that the protocol has bought. On most subnets it also
@@ -317,7 +348,7 @@ fn protocol_claim(state: &dyn StateRead, netuid: u16) -> Alpha {
 }
 
 /// Refunds the lock cost to the owner, if the subnet was created before `network_registration_start_block`.
-fn refund_lock(state: &mut Overlay<'_>, netuid: u16) {
+fn refund_lock(state: &mut Overlay<'_>, netuid: u16, left: &Leftover) {
     let network = params::network(state);
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
     let is_old = subnet.registered_at < network.network_registration_start_block;
@@ -334,8 +365,16 @@ fn refund_lock(state: &mut Overlay<'_>, netuid: u16) {
     let price = subnets::state_of(state, netuid).unwrap_or_default().pool.price();
     let worth = U96F32::from_int(i128::try_from(cut).unwrap_or(i128::MAX)).mul(price.convert()).to_u64();
 
-    let spendable = accounts::spendable(state, &subnet_account(netuid));
-    pay(state, netuid, &owner, subnet.locked.saturating_sub(Tao::new(worth)).min(spendable));
+    let account = subnet_account(netuid);
+    let mut refund = subnet.locked.saturating_sub(Tao::new(worth));
+    if !refund.is_zero() && !old_rules::subnets_495::refunds_only_lock(state) {
+        refund = refund
+            .max(left.all)
+            .min(accounts::balance(state, &account).saturating_sub(left.for_bought_alpha));
+    }
+
+    let spendable = accounts::spendable(state, &account);
+    pay(state, netuid, &owner, refund.min(spendable));
 }
 
 /// Destroys all TAO in the subnet's account, except for the existential deposit.

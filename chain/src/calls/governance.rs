@@ -28,7 +28,7 @@
 
 use super::{
     bounds::Change,
-    owner::{authorize_change, check_owner_rate},
+    owner::{authorize_change, check_owner_rate, check_window, is_almost_overdue},
     prelude::*,
     stake::clear_all_small,
 };
@@ -39,7 +39,7 @@ use crate::{
         added_params::Place,
         emission::{self, SPLIT_PARAMS},
         null::is_null,
-        params::{is_frozen, set_owner_clock},
+        params::set_owner_clock,
     },
     params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, WhoMaySet, Window},
 };
@@ -109,15 +109,16 @@ pub(crate) fn set_param(
     ensure(!runtime.has_retired(id), CallError::Deprecated)?;
 
     let before = params::network(state);
+    let mut events = Vec::new();
     match (param.scope, netuid) {
         (Scope::Network, None) => set_network(state, setter, param, value)?,
         (Scope::Subnet | Scope::UserSubnet, Some(netuid)) => {
-            set_subnet(state, block.number, setter, netuid, param, value)?;
+            events = set_subnet(state, block.number, setter, netuid, param, value)?;
         }
         _ => return Err(CallError::InvalidValue),
     }
 
-    let mut events = vec![Event::ParamSet { netuid, setting: Setting { param: id, value } }];
+    events.push(Event::ParamSet { netuid, setting: Setting { param: id, value } });
 
     // Raising the minimum nomination unstakes the nominations that are now too small. As in subtensor, the new
     // value (a factor) is compared with the old minimum (in RAO).
@@ -185,7 +186,7 @@ fn set_network(
     Ok(())
 }
 
-/// Sets a parameter of one subnet.
+/// Sets a parameter of one subnet. The events report the other parameters that change with it.
 fn set_subnet(
     state: &mut Overlay<'_>,
     now: u64,
@@ -193,7 +194,7 @@ fn set_subnet(
     netuid: u16,
     param: &Param,
     value: i128,
-) -> Result<(), CallError> {
+) -> CallResult {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetDoesNotExist)?;
     // The parameter's range and rights can depend on the runtime and on the subnet's own choices.
     let param = &choices::terms(state, netuid, param);
@@ -205,7 +206,7 @@ fn set_subnet(
     let shared_uids = if is_null(state, netuid) { None } else { Some(MAX_UIDS) };
     let change = Change { state: &*state, netuid, param, value, is_by_owner: !is_sudo, shared_uids };
     match setter {
-        Setter::Account(origin) => check_limits(&change, origin.account, now)?,
+        Setter::Account(origin) => check_limits(&change, origin, now)?,
         Setter::Developer => change.check()?,
     }
 
@@ -218,7 +219,7 @@ fn set_subnet(
     check_consistent(state, param, &values)?;
     // `complete` handles side effects, such as a switch between Yuma and Null consensus, and may change `values`.
     // It compares them with the stored parameters, so it must run before `put_subnet`.
-    choices::complete(state, (netuid, param.id), &before, &mut values)?;
+    let events = choices::complete(state, (netuid, param.id), &before, &mut values)?;
 
     // Store the parameters, together with the state that depends on them.
     if param.id == ParamId::mechanism_count {
@@ -233,12 +234,12 @@ fn set_subnet(
     if !is_sudo {
         set_owner_clock(state, netuid, param.id, now);
     }
-    Ok(())
+    Ok(events)
 }
 
 /// Checks the owner's rate limit, the freeze window, and whether the value is valid. For `tempo` and
 /// `activity_cutoff_factor` the three checks run in reverse order.
-fn check_limits(change: &Change<'_>, origin: &AccountId, now: u64) -> Result<(), CallError> {
+fn check_limits(change: &Change<'_>, origin: Origin<'_>, now: u64) -> Result<(), CallError> {
     let Change { state, netuid, param, is_by_owner, .. } = *change;
     let rate =
         if is_by_owner { check_owner_rate(state, netuid, (param.id, param.rate), now) } else { Ok(()) };
@@ -248,8 +249,10 @@ fn check_limits(change: &Change<'_>, origin: &AccountId, now: u64) -> Result<(),
         Window::Frozen => true,
         Window::FrozenOwner => is_by_owner,
     };
-    let is_frozen = can_be_frozen && is_frozen(state, origin, netuid, now);
-    let window = ensure(!is_frozen, CallError::AdminActionProhibitedDuringWeightsWindow);
+    let mut window = if can_be_frozen { check_window(state, now, origin, netuid) } else { Ok(()) };
+    if param.id == ParamId::tempo && is_by_owner {
+        window = window.and_then(|()| check_new_tempo(change));
+    }
 
     let value = change.check();
     // All three checks have run. The order only decides which error is reported.
@@ -257,6 +260,16 @@ fn check_limits(change: &Change<'_>, origin: &AccountId, now: u64) -> Result<(),
         ParamId::tempo | ParamId::activity_cutoff_factor => value.and(window).and(rate),
         _ => rate.and(window).and(value),
     }
+}
+
+/// Checks that an owner's new tempo does not put the subnet into the freeze window of an overdue epoch.
+fn check_new_tempo(&Change { state, netuid, value, .. }: &Change<'_>) -> Result<(), CallError> {
+    let tempo = u16::try_from(value).map_err(|_| CallError::TempoOutOfBounds)?;
+    let is_too_short = !old_rules::subnets_495::has_narrow_freeze_window(state) && {
+        let counters = subnets::state_of(state, netuid).unwrap_or_default().clock.counters(tempo);
+        is_almost_overdue(state, &counters, params::network(state).admin_freeze_window.into())
+    };
+    ensure(!is_too_short, CallError::AdminActionProhibitedDuringWeightsWindow)
 }
 
 /// Checks that a new value is consistent with the subnet's other values and the network's. Conflicts that have errors

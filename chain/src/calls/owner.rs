@@ -28,14 +28,18 @@ use super::{
 };
 use crate::{
     ledger::{
+        governance::HOLDERS,
         identities::SubnetIdentity,
-        params::{OWNER_HOTKEY, SPLIT, TRIGGER, TRIM, is_frozen, set_owner_clock},
-        registration,
+        params::{OWNER_HOTKEY, SPLIT, TRIGGER, TRIM, set_owner_clock},
+        records, registration,
     },
     params::{ParamId, Rate, Setting},
 };
-use std::cmp::Reverse;
-use taonet_subnets::{registration::NeuronSlot, yuma::mechanisms::is_valid_split};
+use std::{cmp::Reverse, collections::BTreeSet};
+use taonet_subnets::{
+    registration::NeuronSlot,
+    yuma::{mechanisms::is_valid_split, schedule::Counters},
+};
 
 /// Neurons that cannot be removed must hold less than this percentage of the slots after a trim.
 const MAX_IMMUNE_PERCENTAGE: usize = 80;
@@ -209,10 +213,39 @@ pub(crate) fn authorize_change(
         set_owner_clock(state, netuid, clock, now);
     }
 
-    ensure(
-        !is_frozen(state, origin.account, netuid, now),
-        CallError::AdminActionProhibitedDuringWeightsWindow,
-    )
+    check_window(state, now, origin, netuid)
+}
+
+/// Checks that the subnet is not in the *freeze window* before an epoch, in which its parameters cannot change.
+///
+/// The token holders' proposals are exempt, because they have been public for days. Otherwise an owner could make a
+/// proposal fail by scheduling an epoch right after its execution. Root has no epochs, so its window never ends. It
+/// binds only extrinsics, which may be meant for mainnet.
+pub(crate) fn check_window(
+    state: &dyn StateRead,
+    now: u64,
+    origin: Origin<'_>,
+    netuid: u16,
+) -> Result<(), CallError> {
+    let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
+    let window = u64::from(params::network(state).admin_freeze_window);
+    let is_exempt = *origin.account == HOLDERS
+        || (netuid == ROOT
+            && (!origin.is_extrinsic || old_rules::subnets_495::has_narrow_freeze_window(state)));
+    if is_exempt {
+        return Ok(());
+    }
+
+    let counters = clock.counters(params::subnet(state, netuid).tempo);
+    let is_frozen = counters.frozen(now, window) || is_almost_overdue(state, &counters, window);
+    ensure(!is_frozen, CallError::AdminActionProhibitedDuringWeightsWindow)
+}
+
+/// Whether an epoch will be overdue in less than `window` blocks. That comes before the regular epoch if the tempo has
+/// been set since the last one.
+pub(super) fn is_almost_overdue(state: &dyn StateRead, counters: &Counters, window: u64) -> bool {
+    let left = (u64::from(counters.tempo) + 1).saturating_sub(counters.blocks_since_last_step);
+    counters.tempo != 0 && left < window && !old_rules::subnets_495::has_narrow_freeze_window(state)
 }
 
 /// Trims a subnet to `max_n` slots.
@@ -234,10 +267,7 @@ pub(super) fn trim(
     let mut events = Vec::new();
     if neurons::count(state, netuid) > usize::from(max_n) {
         let kept = survivors(state, netuid, now, usize::from(max_n))?;
-        // `removals` only builds the events. It must run before `keep`, which removes the neurons and renumbers the
-        // rest.
-        events = registration::removals(state, netuid, |uid| kept.binary_search(&uid).is_err(), None);
-        registration::keep(state, netuid, &kept);
+        events = keep_only(state, netuid, &kept);
     }
 
     values.max_allowed_uids = max_n;
@@ -246,6 +276,22 @@ pub(super) fn trim(
     let setting = Setting { param: ParamId::max_allowed_uids, value: i128::from(max_n) };
     events.push(Event::ParamSet { netuid: Some(netuid), setting });
     Ok(events)
+}
+
+/// Deregisters all neurons that are not in `kept`. The neuron that had `kept[i]` gets UID `i`.
+pub(crate) fn keep_only(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) -> Vec<Event> {
+    let staying = BTreeSet::from_iter(kept);
+    let events = registration::removals(state, netuid, |uid| !staying.contains(&uid), None);
+    for event in &events {
+        if let Event::NeuronRemoved { hotkey, .. } = event
+            && !old_rules::subnets_495::has_fewer_records(state)
+        {
+            records::forget_alpha_dividends(state, netuid, hotkey);
+        }
+    }
+
+    registration::keep(state, netuid, kept);
+    events
 }
 
 /// The UIDs that stay after a trim, ascending.
@@ -291,8 +337,9 @@ pub(super) fn trigger_epoch(
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     ensure(clock.pending_epoch_at == 0, CallError::EpochTriggerAlreadyPending)?;
     let window = u64::from(params::network(state).admin_freeze_window);
-    let left = clock.counters(subnet_params.tempo).blocks_until_epoch(now);
-    ensure(left.is_none_or(|left| left >= window), CallError::AutoEpochAlreadyImminent)?;
+    let counters = clock.counters(subnet_params.tempo);
+    let has_time = counters.blocks_until_epoch(now).is_none_or(|left| left >= window);
+    ensure(has_time && !is_almost_overdue(state, &counters, window), CallError::AutoEpochAlreadyImminent)?;
     check_owner_rate(state, netuid, (TRIGGER, Rate::Setting), now)?;
 
     let fires_at = now.saturating_add(window);
@@ -309,8 +356,12 @@ pub(super) fn set_split(
     netuid: u16,
     split: Option<&[u16]>,
 ) -> CallResult {
-    ensure(netuid != ROOT, CallError::SubnetDoesNotExist)?;
+    let is_subnet = ensure(netuid != ROOT, CallError::SubnetDoesNotExist);
+    if old_rules::subnets_495::has_narrow_freeze_window(state) {
+        is_subnet?;
+    }
     authorize_change(state, now, origin, netuid, (SPLIT, Rate::Mechanisms))?;
+    is_subnet?;
 
     let count = params::subnet(state, netuid).mechanism_count;
     ensure(split.is_none_or(|split| is_valid_split(split, count)), CallError::InvalidValue)?;

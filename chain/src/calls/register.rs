@@ -105,7 +105,8 @@ pub(super) fn burned_register(
         subnet.totals.registrations_paid = subnet.totals.registrations_paid.saturating_add(burned);
     });
 
-    events.extend(paid);
+    let payment_at = if old_rules::subnets_495::has_fewer_records(state) { events.len() } else { 0 };
+    events.splice(payment_at..payment_at, paid);
     Ok(events)
 }
 

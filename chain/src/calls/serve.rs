@@ -8,18 +8,19 @@
 //! 2. Broadcast and loopback addresses are rejected. The address 0 is allowed for axons only, and means that the axon
 //!    is offline.
 //! 3. Axon and Prometheus have separate rate limits. The limits do not apply to the first publication.
-//! 4. An invalid certificate is ignored, and the previous certificate stays.
+//! 4. A certificate that is too long is refused. An empty one is ignored, and the previous certificate stays.
 //! 5. A field that is encrypted for the public drand beacon is refused, because it could never be revealed.
 //!
 //! Deviation: development networks with `loopback_axons` accept loopback addresses, because they run on one machine.
 
 use super::prelude::*;
 use crate::{
-    call::{AxonInfo, PrometheusInfo},
+    call::{AxonInfo, MAX_CERTIFICATE_BYTES, PrometheusInfo},
     extensions::drand::Ciphertext,
     ledger::{
         identities::{Commitment, Field, MAX_FIELD_BYTES, MAX_FIELDS, MIN_COUNTED_BYTES, Space},
         neurons::{Axon, Certificate, Prometheus},
+        null::is_null,
         timelocks::MAX_TIMELOCKED_FIELD_BYTES,
     },
 };
@@ -35,22 +36,25 @@ struct Endpoint {
     may_be_zero: bool,
 }
 
-/// Publishes the axon of the hotkey `origin`, and a TLS certificate if one is given.
+/// Publishes the axon of the hotkey `origin`, and a TLS certificate unless that is empty.
 pub(super) fn serve_axon(
     state: &mut Overlay<'_>,
     now: u64,
     origin: &AccountId,
     netuid: u16,
     info: &AxonInfo,
-    certificate: Option<Certificate>,
+    certificate: &[u8],
 ) -> CallResult {
+    let fits = certificate.len() <= MAX_CERTIFICATE_BYTES;
+    ensure(fits || old_rules::subnets_495::ignores_long_certificates(state), CallError::InvalidValue)?;
+
     let endpoint = Endpoint { ip_type: info.ip_type, ip: info.ip, port: info.port, may_be_zero: true };
     check_registered(state, netuid, origin)?;
     check_address(state, &endpoint)?;
     let last = neurons::axon(state, netuid, origin).map(|axon| axon.block);
     check_rate_and_port(state, now, netuid, &endpoint, last)?;
 
-    if let Some(certificate) = certificate {
+    if let Some(certificate) = Certificate::read(certificate) {
         neurons::certify(state, netuid, origin, &certificate);
     }
     neurons::serve_axon(state, netuid, origin, &Axon { info: *info, block: now });
@@ -111,7 +115,7 @@ fn check_address(state: &dyn StateRead, endpoint: &Endpoint) -> Result<(), CallE
 }
 
 /// Publishes a commitment of the hotkey `origin`. The field `ResetBonds` clears all bonds to the hotkey, if the subnet
-/// has `bonds_reset_enabled`.
+/// has `bonds_reset_enabled` and Yuma consensus.
 pub(super) fn set_commitment(
     state: &mut Overlay<'_>,
     now: u64,
@@ -126,7 +130,11 @@ pub(super) fn set_commitment(
     ensure(!fields.iter().any(is_failed_reveal), CallError::TimelockRevealFailedNotAllowed)?;
 
     // Each hotkey has a budget of bytes per epoch. Timelocked fields have a size limit of their own.
-    let epoch = commits::now_epoch(state, netuid, now);
+    let epoch = if old_rules::subnets_495::commits_to_due_epoch(state) {
+        commits::now_epoch(state, netuid, now)
+    } else {
+        subnets::state_of(state, netuid).unwrap_or_default().clock.epoch_index
+    };
     let bytes = fields.iter().map(|field| field.size() as u64).sum::<u64>().max(MIN_COUNTED_BYTES);
     let used = identities::used(state, netuid, origin, epoch).saturating_add(bytes);
     let space = u64::from(params::network(state).commitment_space);
@@ -136,7 +144,10 @@ pub(super) fn set_commitment(
 
     let commitment = Commitment { block: now, fields: fields.to_vec() };
     identities::publish(state, netuid, origin, &commitment, Space { epoch, used });
-    if fields.contains(&Field::ResetBonds) && params::subnet(state, netuid).bonds_reset_enabled {
+    if fields.contains(&Field::ResetBonds)
+        && params::subnet(state, netuid).bonds_reset_enabled
+        && (old_rules::subnets_495::resets_bonds_under_null(state) || !is_null(state, netuid))
+    {
         epochs::forget_bonds_to(state, netuid, uid);
     }
 

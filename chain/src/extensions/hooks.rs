@@ -44,7 +44,7 @@ use crate::{
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
 };
-pub use free_failures::Tag;
+pub use free_failures::{Action, Tag};
 pub(crate) use free_failures::{FreeFailures, check_pool, may_fail};
 pub(crate) use origins::dispatch_transaction as dispatch;
 pub(crate) use records::{set_dividends as record_dividends, update_flows as record_flow_update};
@@ -199,9 +199,9 @@ pub fn tip_counts(state: &dyn StateRead, transaction: &Transaction) -> bool {
     transaction.extrinsic().is_none() || !runtime(state).equal_priority
 }
 
-/// What a transaction uses up, if it is something that only one waiting transaction can have.
-pub fn tag(state: &dyn StateRead, transaction: &Transaction) -> Option<Tag> {
-    free_failures::tag(state, &transaction.body.signer, &transaction.body.call)
+/// What a transaction uses up, of the things that only one waiting transaction can have.
+pub fn tags(state: &dyn StateRead, transaction: &Transaction) -> Vec<Tag> {
+    Vec::from_iter(free_failures::tags(state, transaction))
 }
 
 /// Whether a transaction may need more than a third of a block's budget for extensions.

@@ -539,6 +539,18 @@ pub(crate) fn forget_slot(state: &mut Overlay<'_>, netuid: u16, uid: u16) {
     }
 }
 
+/// Removes the weights of all neurons without a validator permit, in all mechanisms.
+pub(crate) fn forget_weights_without_permit(state: &mut Overlay<'_>, netuid: u16) {
+    let permits = PERMITS.read(state, &netuid);
+    for index in indices(state, netuid) {
+        for (key @ (_, uid), _) in Vec::from_iter(WEIGHTS.iter_from(state, &index)) {
+            if permits.get(usize::from(uid)) != Some(&true) {
+                WEIGHTS.remove(state, &key);
+            }
+        }
+    }
+}
+
 /// Forgets all bonds to a neuron, in all mechanisms.
 pub(crate) fn forget_bonds_to(state: &mut Overlay<'_>, netuid: u16, uid: u16) {
     for index in indices(state, netuid) {

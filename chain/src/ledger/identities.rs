@@ -94,7 +94,7 @@ pub struct Commitment {
 
 /// The bytes that a hotkey published in an epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Space {
+pub struct Space {
     /// The number of the epoch.
     pub epoch: u64,
     /// The bytes.
@@ -144,6 +144,11 @@ pub fn commitment_keys(netuid: u16) -> std::ops::Range<Vec<u8>> {
 /// The last block in which a commitment of a hotkey asked for a reset of its bonds. Only clients read this.
 pub fn bonds_reset(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<u64> {
     BONDS_RESETS.get(state, &(netuid, *hotkey))
+}
+
+/// The bytes that a hotkey published on a subnet, in the last epoch in which it did.
+pub fn space(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<Space> {
+    COMMITMENT_SPACE.get(state, &(netuid, *hotkey))
 }
 
 /// The bytes that a hotkey published on a subnet in an epoch.

@@ -6,13 +6,10 @@
 //! `Settings` and `Limits` are stored with Borsh, and `Limits` is also part of the genesis hash, so their fields are
 //! fixed.
 
-use super::{
-    governance::HOLDERS,
-    subnets::{self, ROOT},
-};
 use crate::{
-    crypto::{AccountId, Hash},
+    crypto::Hash,
     extensions::evm::ethereum::GAS_PER_COST,
+    old_rules,
     params::{
         NetworkParams, ParamId, SubnetParams,
         revisions::{Correction, Revision},
@@ -45,6 +42,21 @@ pub const TRIGGER: ParamId = ParamId(902);
 
 /// The key in `OWNER_CLOCKS` for changes of the emission split among mechanisms.
 pub(crate) const SPLIT: ParamId = ParamId(903);
+
+/// The key in `OWNER_CLOCKS` for the block in which governance dissolved the last subnet with a netuid.
+pub(crate) const DISSOLVED: ParamId = ParamId(904);
+
+/// The keys in `OWNER_CLOCKS` that end with their subnet. The next subnet with its netuid inherits the others (matches
+/// subtensor).
+const CLOCKS_OF_ONE_SUBNET: [ParamId; 7] = [
+    OWNER_HOTKEY,
+    SPLIT,
+    TRIM,
+    ParamId::mechanism_count,
+    ParamId::split_owner,
+    ParamId::tempo,
+    ParamId::weights_version_key,
+];
 
 /// The settings that come from the genesis and never change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -156,15 +168,6 @@ pub fn new_subnet(state: &dyn StateRead) -> SubnetParams {
     NEW_SUBNET.get(state, &()).unwrap_or_else(SubnetParams::fresh)
 }
 
-/// Whether `origin` is barred from changing a subnet's parameters because the next epoch is near. The token holders'
-/// governance proposals are exempt, because such a proposal has been public for days. Without the exemption, a subnet's
-/// owner could make a proposal fail by scheduling an epoch right after the proposal's execution.
-pub(crate) fn is_frozen(state: &dyn StateRead, origin: &AccountId, netuid: u16, now: u64) -> bool {
-    let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
-    let window = u64::from(network(state).admin_freeze_window);
-    netuid != ROOT && *origin != HOLDERS && clock.counters(subnet(state, netuid).tempo).frozen(now, window)
-}
-
 /// Whether `interval` blocks have passed since block `last`. Always true if `last` is 0, which means that the action
 /// never happened.
 pub(crate) const fn has_waited(last: u64, now: u64, interval: u64) -> bool {
@@ -205,8 +208,13 @@ pub(crate) fn set_owner_clock(state: &mut Overlay<'_>, netuid: u16, clock: Param
     OWNER_CLOCKS.put(state, &(netuid, clock.0), &now);
 }
 
-/// Removes the parameters of a dissolved subnet, and the records of its owner's last changes.
+/// Removes the parameters of a dissolved subnet, and some records of its owner's last changes.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     SUBNET_PARAMS.remove(state, &netuid);
-    OWNER_CLOCKS.clear(state, &netuid);
+    if old_rules::subnets_495::frees_netuid_at_once(state) {
+        return OWNER_CLOCKS.clear(state, &netuid);
+    }
+    for clock in CLOCKS_OF_ONE_SUBNET {
+        OWNER_CLOCKS.remove(state, &(netuid, clock.0));
+    }
 }

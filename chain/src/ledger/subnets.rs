@@ -307,6 +307,11 @@ pub(crate) fn remains(state: &dyn StateRead, netuid: u16) -> Option<Remains> {
     REMAINS.get(state, &netuid)
 }
 
+/// The root proportion that a dissolved subnet has left to the next one with its netuid.
+pub fn last_root_proportion(state: &dyn StateRead, netuid: u16) -> Option<U96F32> {
+    remains(state, netuid).map(|remains| remains.root_proportion)
+}
+
 /// Stores a new subnet.
 pub(crate) fn insert(state: &mut Overlay<'_>, netuid: u16, subnet: &Subnet, start: &SubnetState) {
     let count = creations(state, netuid).saturating_add(1);

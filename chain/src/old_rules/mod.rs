@@ -43,6 +43,7 @@ pub(crate) mod settings;
 pub(crate) mod splits;
 pub(crate) mod staking;
 pub(crate) mod subnet_calls;
+pub(crate) mod subnets_495;
 pub(crate) mod weights;
 
 use crate::{

@@ -56,6 +56,11 @@ changes! {
 
     // Weights, registration and subnets.
     608 FreeSplits "A split may burn or recycle any share, and give miners nothing.";
+    608 ThoroughPrechecks "The mempool makes nearly all checks of weights, commitments, axons and Ethereum keys.";
+    608 WiderFreezeWindow "The freeze window also precedes an overdue epoch, and applies to extrinsics for root.";
+    608 NullCleanup "Null consensus ignores a reset of bonds, and its trim removes the weights without a permit.";
+    608 ExactDissolution "A dissolution rounds and refunds as subtensor does, and its netuid inherits other things.";
+    608 SubnetRecords "Creations, registrations, trims and changes of the consensus leave subtensor's events and records.";
 
     // Keys and proxies.
     608 ImmediateColdkeySwaps "A coldkey swaps itself at once, without an announcement.";

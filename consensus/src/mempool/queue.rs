@@ -50,7 +50,7 @@ pub(super) struct Entry {
     /// The height at which it arrived.
     pub(super) arrived: u64,
     /// What it uses up, such as a hotkey's next commit of weights. Two waiting transactions may not have the same tag.
-    pub(super) tag: Option<Tag>,
+    pub(super) tags: Vec<Tag>,
 }
 
 impl Entry {
@@ -71,7 +71,7 @@ impl Entry {
             is_protected: false,
             will_pay: false,
             arrived: 0,
-            tag: None,
+            tags: Vec::new(),
         }
     }
 
@@ -102,7 +102,7 @@ impl Entry {
             && body.cost() <= settings.limits.block_cost / 3
             && !hooks::is_heavy(&settings, &self.transaction);
         self.arrived = height;
-        self.tag = hooks::tag(state, &self.transaction);
+        self.tags = hooks::tags(state, &self.transaction);
     }
 
     /// Whether it has at least [`MIN_LIFETIME`] blocks left at `height`.

@@ -25,6 +25,7 @@ mod items;
 pub(super) mod miners;
 pub(super) mod readers;
 pub(super) mod records;
+mod subnet_records;
 mod timelocks;
 pub(super) mod types;
 

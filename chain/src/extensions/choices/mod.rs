@@ -55,26 +55,27 @@ fn has_two_ways(state: &dyn StateRead, netuid: u16) -> bool {
 }
 
 /// Completes the change of the parameter `id`. The added parameters are stored already, and were `before`. The caller
-/// stores `values`.
+/// stores `values`. The events report the other parameters that have changed.
 pub(crate) fn complete(
     state: &mut Overlay<'_>,
     (netuid, id): (u16, ParamId),
     before: &AddedSubnetParams,
     values: &mut SubnetParams,
-) -> Result<(), CallError> {
+) -> CallResult {
     match id {
         ParamId::epoch_consensus if added_params::subnet(state, netuid) != *before => {
-            null::switch(state, netuid, EpochConsensus::from_number(before.epoch_consensus), values)
+            return null::switch(state, netuid, EpochConsensus::from_number(before.epoch_consensus), values);
         }
         ParamId::mechanism_count
             if values.mechanism_count != params::subnet(state, netuid).mechanism_count =>
         {
-            null::check_mechanisms(state, netuid)
+            null::check_mechanisms(state, netuid)?;
         }
         ParamId::registration_allowed | ParamId::pow_registration_allowed if has_two_ways(state, netuid) => {
             // One way to register must stay open.
-            ensure(values.registration_allowed || work::is_accepted(state, netuid), CallError::InvalidValue)
+            ensure(values.registration_allowed || work::is_accepted(state, netuid), CallError::InvalidValue)?;
         }
-        _ => Ok(()),
+        _ => {}
     }
+    Ok(Vec::new())
 }

@@ -15,7 +15,7 @@
 //! 3. The mechanisms share the limits on the length of a row and of a timelocked commit. Such a commit replaces the
 //!    hotkey's earlier one of the same epoch.
 //! 4. A trim removes at most [`MAX_TRIM_BATCH`] neurons, and cancels all commits, because these name UIDs. The neurons
-//!    with the highest UIDs take the free UIDs; all others keep theirs.
+//!    with the highest UIDs take the free UIDs; all others keep theirs. Only the permit's holder keeps its weights.
 //! 5. A larger trim takes several calls with the same target. Only the first one is rate-limited.
 
 pub mod tables;
@@ -26,7 +26,7 @@ use crate::{
     calls::{owner, prelude::*},
     ledger::{
         null::{self, is_null},
-        params::{TRIM, is_frozen},
+        params::TRIM,
     },
     params::{ParamId, Rate, Setting, SubnetParams, rules::EpochConsensus},
 };
@@ -59,17 +59,31 @@ pub(super) fn switch(
     netuid: u16,
     before: EpochConsensus,
     values: &mut SubnetParams,
-) -> Result<(), CallError> {
+) -> CallResult {
     use EpochConsensus::{Null, Yuma};
 
     ensure(!has_timelocked(state, netuid), CallError::InvalidValue)?;
 
+    let slots = values.max_allowed_uids;
     match (before, null::consensus(state, netuid)) {
         (Yuma, Null) => null::enter(state, netuid, values),
         (Null, Yuma) => back_to_yuma(state, netuid, values)?,
         (Yuma, Yuma) | (Null, Null) => {}
     }
-    Ok(())
+    if old_rules::subnets_495::has_fewer_records(state) {
+        return Ok(Vec::new());
+    }
+
+    let report = |param, value: u16| Event::ParamSet {
+        netuid: Some(netuid),
+        setting: Setting { param, value: value.into() },
+    };
+    let mut events = Vec::new();
+    if values.max_allowed_uids != slots {
+        events.push(report(ParamId::max_allowed_uids, values.max_allowed_uids));
+    }
+    events.push(report(ParamId::max_allowed_validators, values.max_allowed_validators));
+    Ok(events)
 }
 
 /// Under Yuma, all mechanisms share one limit of UIDs. The neurons must fit already.
@@ -167,8 +181,7 @@ pub(crate) fn trim_batch(
     // Only the first batch is rate-limited. A call with the stored target continues that trim.
     if null::trim_target(state, netuid) == Some(target) {
         role_over(state, origin, netuid)?;
-        let is_frozen = is_frozen(state, origin.account, netuid, now);
-        ensure(!is_frozen, CallError::AdminActionProhibitedDuringWeightsWindow)?;
+        owner::check_window(state, now, origin, netuid)?;
     } else {
         let rate = Rate::Blocks(params::network(state).trim_rate_limit);
         owner::authorize_change(state, now, origin, netuid, (TRIM, rate))?;
@@ -220,10 +233,11 @@ fn shrink(state: &mut Overlay<'_>, now: u64, netuid: u16, slots: u16) -> CallRes
     let mut events = Vec::new();
     if count(state, netuid) > slots {
         let kept = owner::survivors(state, netuid, now, usize::from(slots))?;
-        // `removals` only builds the events, so it runs before `keep`, which gives the neuron at position `i` of
-        // its list the UID `i`. UIDs have changed after that, so the holder of the permit is chosen again.
-        events = registration::removals(state, netuid, |uid| kept.binary_search(&uid).is_err(), None);
-        registration::keep(state, netuid, &fill_gaps(&kept));
+        if !old_rules::subnets_495::keeps_weights_in_null_trims(state) {
+            epochs::forget_weights_without_permit(state, netuid);
+        }
+        events = owner::keep_only(state, netuid, &fill_gaps(&kept));
+        // UIDs have changed, so the holder of the permit is chosen again.
         null::elect(state, netuid);
     }
 

@@ -103,6 +103,12 @@ pub(crate) fn move_dividends(state: &mut Overlay<'_>, netuid: u16, old: &Account
     STAKER_DIVIDENDS.put_or_remove(state, &(netuid, *old), &StakerDividends { alpha: Alpha::ZERO, ..moved });
 }
 
+/// Removes the record of a trimmed hotkey's alpha stakers. The record of its root stakers stays.
+pub(crate) fn forget_alpha_dividends(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
+    let kept = StakerDividends { alpha: Alpha::ZERO, ..staker_dividends(state, netuid, hotkey) };
+    STAKER_DIVIDENDS.put_or_remove(state, &(netuid, *hotkey), &kept);
+}
+
 /// Records the swap of a hotkey on a subnet.
 pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
     extend_line(state, &HOTKEY_LINEAGE, |hotkey| (netuid, *hotkey), old, new);

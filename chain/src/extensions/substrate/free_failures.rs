@@ -15,7 +15,8 @@
 //! 3. Outside development networks, and with `restrict_dev`, only a registered hotkey may fail for free.
 //! 4. A proxy whose inner call fails, and a batch of weights in which every item fails, succeed with events that name
 //!    the errors. They count as failures too.
-//! 5. Under runtime 495, the pool refuses a transaction that must fail after one that waits already ([`Tag`]).
+//! 5. A hotkey can have only one waiting call of each kind of [`Action`] for a subnet or mechanism ([`Tag`]). For native
+//!    transactions, and under runtime 495, this holds only for commits, of which the second must fail.
 
 use crate::{
     NetworkKind,
@@ -24,6 +25,7 @@ use crate::{
     ledger::{params::Limits, swaps},
     transaction::Transaction,
 };
+use std::collections::BTreeSet;
 
 /// The maximum number of free failures in a block (rule 2).
 pub(crate) const MAX_PER_BLOCK: usize = 64;
@@ -132,6 +134,9 @@ fn is_checked_whole(state: &dyn StateRead, call: &Call) -> bool {
         | Call::ServeAxonTls { .. }
         | Call::ServePrometheus { .. }
         | Call::PowRegister { .. } => true,
+        Call::SetCommitment { .. } | Call::AssociateEvmKey { .. } => {
+            !old_rules::subnets_495::has_fewer_prechecks(state)
+        }
         Call::Proxy { call, .. } => is_revised(state) && is_checked_whole(state, call.call()),
         _ => false,
     }
@@ -143,7 +148,12 @@ fn check_call(state: &dyn StateRead, now: u64, signer: &AccountId, call: &Call) 
         Call::IncreaseTake { hotkey, take } | Call::DecreaseTake { hotkey, take } => {
             keys::check_range_and_owner(state, signer, &hotkey, take)
         }
-        Call::AssociateEvmKey { netuid, .. } => for_contracts::check_association(state, now, netuid, signer),
+        Call::AssociateEvmKey { netuid, .. } => {
+            let may_go_on =
+                subnets::exists(state, netuid) || old_rules::subnets_495::has_fewer_prechecks(state);
+            ensure(may_go_on, CallError::SubnetNotExists)?;
+            for_contracts::check_association(state, now, netuid, signer)
+        }
         Call::SetCommitment { .. } => check_commitment(state, signer, call),
         Call::Proxy { real, force_proxy_type, call: ref inner }
             if is_revised(state) && is_free(state, call) =>
@@ -160,13 +170,15 @@ fn check_call(state: &dyn StateRead, now: u64, signer: &AccountId, call: &Call) 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Tag {
-    /// A hotkey's next commit of weights for a mechanism, on a subnet with a rate limit.
-    Commit {
-        /// The validator.
+    /// A hotkey's next call of one kind.
+    Turn {
+        /// The kind of call.
+        action: Action,
+        /// The neuron.
         hotkey: AccountId,
         /// The subnet.
         netuid: u16,
-        /// The number of the mechanism.
+        /// The number of the mechanism; 0 for calls that are not about weights.
         mechanism: u8,
     },
     /// A hotkey's proof of work on a block.
@@ -178,21 +190,69 @@ pub enum Tag {
     },
 }
 
-/// The tag of a call of `signer`, if it has one.
-pub(crate) fn tag(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Option<Tag> {
-    let found = match *call {
-        Call::CommitWeights { netuid, mechanism, .. }
-        | Call::CommitTimelockedWeights { netuid, mechanism, .. }
+/// The kinds of call of which only one can wait for each hotkey.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Action {
+    /// Open weights.
+    Set,
+    /// A commit of weights, on a subnet with a rate limit.
+    Commit,
+    /// A reveal of weights.
+    Reveal,
+    /// An axon.
+    Axon,
+    /// The address of Prometheus metrics.
+    Prometheus,
+    /// An Ethereum key.
+    EvmKey,
+    /// A commitment.
+    Commitment,
+}
+
+/// The tags of a transaction (rule 5).
+pub(crate) fn tags(state: &dyn StateRead, transaction: &Transaction) -> BTreeSet<Tag> {
+    let mut signer = &transaction.body.signer;
+    let mut call = &transaction.body.call;
+    while let Call::Proxy { real, call: inner, .. } = call {
+        signer = real;
+        call = inner.call();
+    }
+    if !call.is_free() || !is_revised(state) {
+        return BTreeSet::new();
+    }
+
+    if transaction.extrinsic().is_none() || old_rules::subnets_495::has_fewer_prechecks(state) {
+        let must_fail =
+            |tag: &Tag| matches!(tag, Tag::Turn { action: Action::Commit, .. } | Tag::Work { .. });
+        return tag(state, signer, call).into_iter().filter(must_fail).collect();
+    }
+
+    // A batch whose lists are unequal is refused anyway.
+    let calls = weight_prechecks::single_calls(call).unwrap_or_default();
+    calls.iter().filter_map(|call| tag(state, signer, call)).collect()
+}
+
+/// The tag of a single call of `signer`, if it has one.
+fn tag(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Option<Tag> {
+    let (action, netuid) = match *call {
+        Call::PowRegister { hotkey, work_block, .. } => return Some(Tag::Work { hotkey, work_block }),
+        Call::SetWeights { netuid, .. } | Call::SetMechanismWeights { netuid, .. } => (Action::Set, netuid),
+        Call::CommitWeights { netuid, .. } | Call::CommitTimelockedWeights { netuid, .. }
             if params::subnet(state, netuid).weights_set_rate_limit > 0 =>
         {
-            Tag::Commit { hotkey: *signer, netuid, mechanism }
+            (Action::Commit, netuid)
         }
-        Call::PowRegister { hotkey, work_block, .. } => Tag::Work { hotkey, work_block },
-        Call::Proxy { real, ref call, .. } => tag(state, &real, call.call())?,
+        Call::RevealWeights { netuid, .. } => (Action::Reveal, netuid),
+        Call::ServeAxon { netuid, .. } | Call::ServeAxonTls { netuid, .. } => (Action::Axon, netuid),
+        Call::ServePrometheus { netuid, .. } => (Action::Prometheus, netuid),
+        Call::AssociateEvmKey { netuid, .. } => (Action::EvmKey, netuid),
+        Call::SetCommitment { netuid, .. } => (Action::Commitment, netuid),
         _ => return None,
     };
 
-    is_revised(state).then_some(found)
+    let mechanism = weight_prechecks::mechanism_of(call).map_or(0, |mechanism| mechanism.number);
+    Some(Tag::Turn { action, hotkey: *signer, netuid, mechanism })
 }
 
 /// Under runtime 495, checks that the signer of a commitment is a neuron. Other calls pass.

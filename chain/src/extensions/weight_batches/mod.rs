@@ -1,6 +1,6 @@
 //! Weights and commits for several subnets in one call (yuma.md section 10).
 //!
-//! Each subnet is tried by itself, and its failure is only an event.
+//! After `weight_prechecks`, each subnet is tried by itself, and its failure is only an event.
 //!
 //! Deviation: if no subnet succeeds, a native call fails with the first error. It has no fee, so it must not enter a
 //! block without an effect.
@@ -18,13 +18,18 @@ pub(crate) fn set(
     caller: Origin<'_>,
     (netuids, weights, version_keys): (&[u16], &[Row], &[u64]),
 ) -> CallResult {
+    run_each(state, make, caller, netuids, rows(netuids, weights, version_keys)?)
+}
+
+/// The calls of a batch of rows.
+pub(super) fn rows(netuids: &[u16], weights: &[Row], version_keys: &[u64]) -> Result<Vec<Call>, CallError> {
     ensure([weights.len(), version_keys.len()] == [netuids.len(); 2], CallError::InputLengthsUnequal)?;
 
     let calls = netuids.iter().zip(weights).zip(version_keys).map(|((&netuid, row), &version_key)| {
         let (uids, values) = row.iter().copied().unzip();
         Call::SetWeights { netuid, uids, values, version_key }
     });
-    run_each(state, make, caller, netuids, calls)
+    Ok(calls.collect())
 }
 
 /// Commits to weights on each subnet.
@@ -34,10 +39,15 @@ pub(crate) fn commit(
     caller: Origin<'_>,
     (netuids, hashes): (&[u16], &[Hash]),
 ) -> CallResult {
+    run_each(state, make, caller, netuids, commits(netuids, hashes)?)
+}
+
+/// The calls of a batch of commits.
+pub(super) fn commits(netuids: &[u16], hashes: &[Hash]) -> Result<Vec<Call>, CallError> {
     ensure(hashes.len() == netuids.len(), CallError::InputLengthsUnequal)?;
 
     let call = |(&netuid, &hash): (&u16, &Hash)| Call::CommitWeights { netuid, mechanism: 0, hash };
-    run_each(state, make, caller, netuids, netuids.iter().zip(hashes).map(call))
+    Ok(netuids.iter().zip(hashes).map(call).collect())
 }
 
 /// Makes one call for each subnet, and reports the failures as events after those of the successes.
@@ -46,7 +56,7 @@ fn run_each(
     make: Make<'_>,
     caller: Origin<'_>,
     netuids: &[u16],
-    calls: impl Iterator<Item = Call>,
+    calls: Vec<Call>,
 ) -> CallResult {
     let mut events = Vec::new();
     let mut failures = Vec::new();

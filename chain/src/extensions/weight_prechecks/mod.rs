@@ -9,22 +9,27 @@
 //! opened, and an `index` is the storage key of one mechanism of a subnet.
 //!
 //! Rules, in the order of the checks:
-//! 1. The lists of a batch have equal lengths. Under runtime 495 a batch has from one item to one for each subnet.
-//! 2. The hotkey needs the stake for weights on every subnet that the call names, and under Null the permit.
-//! 3. A reveal needs a commit that is due. A timelocked commit cannot name a round that has passed.
-//! 4. A single row or commit must keep the rate limit.
-//! 5. The pool makes these checks for an extrinsic. Under runtime 425, it lets a row pass while commit-reveal is on.
+//! 1. The lists of a call have equal lengths. A batch has from one item to one for each subnet, and names no subnet
+//!    twice. One item that fails a check refuses the whole batch.
+//! 2. The hotkey needs a UID and the stake for weights, and under Null the permit. The mechanism must exist.
+//! 3. A row has no more weights than the subnet has UIDs.
+//! 4. The call fits the subnet's setting of commit-reveal. An open row needs the version key and a permit, and a reveal
+//!    a commit that is due. A timelocked commit needs a round that has not passed, the right version, and room.
+//! 5. A row or a commit must keep the rate limit.
 //!
-//! Deviations: outside the pool, a single call for root, or for a subnet or mechanism that does not exist, reports that
-//! instead. A round that a client has predicted may have passed a few blocks ago.
+//! Deviations: outside the pool, a call for a subnet or mechanism that does not exist reports that first. A round that
+//! a client has predicted may have passed a few blocks ago.
 
-use super::null;
+mod older;
+
+use super::{null, weight_batches};
 use crate::{
     call::Reveal,
     calls::{prelude::*, weights},
     extensions::drand::Ciphertext,
     ledger::{epochs::Mechanism, null::is_null},
 };
+use std::collections::BTreeSet;
 
 /// The most blocks by which a commit can miss a round that its client has predicted. Mainnet leaves a
 /// client 36 seconds or more to send the commit, and fast blocks would leave it less than one.
@@ -54,7 +59,7 @@ pub(super) fn check_for_pool(
 }
 
 /// The mechanism that a call about weights is for; `None` for other calls, and for batches over several subnets.
-const fn mechanism_of(call: &Call) -> Option<Mechanism> {
+pub(super) const fn mechanism_of(call: &Call) -> Option<Mechanism> {
     match *call {
         Call::SetWeights { netuid, .. } | Call::BatchRevealWeights { netuid, .. } => {
             Some(Mechanism { netuid, number: 0 })
@@ -67,12 +72,39 @@ const fn mechanism_of(call: &Call) -> Option<Mechanism> {
     }
 }
 
+/// The calls of which a batch consists. Any other call is returned as it is.
+pub(super) fn single_calls(call: &Call) -> Result<Vec<Call>, CallError> {
+    match call {
+        Call::BatchSetWeights { netuids, weights, version_keys } => {
+            weight_batches::rows(netuids, weights, version_keys)
+        }
+        Call::BatchCommitWeights { netuids, commit_hashes } => {
+            weight_batches::commits(netuids, commit_hashes)
+        }
+        Call::BatchRevealWeights { netuid, reveals } => {
+            let single = |reveal| Call::RevealWeights { netuid: *netuid, mechanism: 0, reveal };
+            Ok(reveals.iter().cloned().map(single).collect())
+        }
+        _ => Ok(vec![call.clone()]),
+    }
+}
+
+/// The UIDs and the values that a single call sets or reveals.
+fn row_of(call: &Call) -> Option<(&[u16], &[u16])> {
+    match call {
+        Call::SetWeights { uids, values, .. }
+        | Call::SetMechanismWeights { uids, values, .. }
+        | Call::RevealWeights { reveal: Reveal { uids, values, .. }, .. } => Some((uids, values)),
+        _ => None,
+    }
+}
+
 /// What the checks of one call need to know.
 struct Prechecks<'a> {
     state: &'a dyn StateRead,
     now: u64,
     hotkey: &'a AccountId,
-    /// Whether the stricter checks of runtime 495 apply.
+    /// Whether the runtime is newer than 425.
     is_strict: bool,
     /// Whether the mempool is asking, and not the execution of a block.
     is_pool: bool,
@@ -85,64 +117,105 @@ impl<'a> Prechecks<'a> {
     }
 
     fn check(&self, call: &Call) -> Result<(), CallError> {
-        match call {
-            Call::BatchSetWeights { netuids, weights, version_keys } => {
-                self.check_batch(netuids, &[weights.len(), version_keys.len()])
-            }
-            Call::BatchCommitWeights { netuids, commit_hashes } => {
-                self.check_batch(netuids, &[commit_hashes.len()])
-            }
-            _ => mechanism_of(call).map_or(Ok(()), |mechanism| self.check_single(mechanism, call)),
+        let is_batch = matches!(call, Call::BatchSetWeights { .. } | Call::BatchCommitWeights { .. });
+        if !is_batch && mechanism_of(call).is_none() {
+            return Ok(());
         }
+        if old_rules::subnets_495::has_fewer_prechecks(self.state) {
+            return self.check_as_before(call);
+        }
+
+        let calls = single_calls(call)?;
+        let items = Vec::from_iter(calls.iter().filter_map(|call| Some((mechanism_of(call)?, call))));
+        for (_, call) in &items {
+            let has_equal_lists = row_of(call).is_none_or(|(uids, values)| uids.len() == values.len());
+            ensure(has_equal_lists, CallError::WeightVecNotEqualSize)?;
+        }
+        self.check_length(items.len())?;
+
+        let mut netuids = BTreeSet::new();
+        for (mechanism, _) in &items {
+            ensure(netuids.insert(mechanism.netuid) || !is_batch, CallError::InvalidValue)?;
+            self.check_signer(*mechanism)?;
+        }
+
+        // Each step sees all items before the next step begins, which decides the error of a batch.
+        for step in [Self::check_row_length, Self::check_mode, Self::check_turn] {
+            items.iter().try_for_each(|(mechanism, call)| step(self, *mechanism, call))?;
+        }
+        Ok(())
     }
 
-    /// Checks a batch over several subnets. `lengths` are those of its other lists.
-    fn check_batch(&self, netuids: &[u16], lengths: &[usize]) -> Result<(), CallError> {
-        ensure(lengths.iter().all(|length| *length == netuids.len()), CallError::InputLengthsUnequal)?;
-        self.check_length(netuids.len())?;
-        netuids.iter().try_for_each(|netuid| self.check_stake(*netuid))
+    /// Checks that the hotkey may submit weights for this mechanism.
+    fn check_signer(&self, mechanism: Mechanism) -> Result<(), CallError> {
+        let exists =
+            ensure(epochs::existing(self.state, mechanism).is_some(), CallError::MechanismDoesNotExist);
+        ensure(mechanism.netuid != ROOT, CallError::CanNotSetRootNetworkWeights)?;
+        if !self.is_pool {
+            exists?;
+        }
+        self.uid(mechanism.netuid)?;
+        self.check_stake(mechanism.netuid)?;
+        exists
     }
 
-    fn check_single(&self, mechanism: Mechanism, call: &Call) -> Result<(), CallError> {
+    fn uid(&self, netuid: u16) -> Result<u16, CallError> {
+        neurons::uid(self.state, netuid, self.hotkey).ok_or(CallError::HotKeyNotRegisteredInSubNet)
+    }
+
+    fn check_row_length(&self, Mechanism { netuid, .. }: Mechanism, call: &Call) -> Result<(), CallError> {
+        let Some((uids, _)) = row_of(call) else { return Ok(()) };
+        ensure(uids.len() <= neurons::count(self.state, netuid), CallError::UidsLengthExceedUidsInSubNet)?;
+        ensure(
+            uids.len() <= null::most_weights(self.state, netuid),
+            CallError::TooManyWeightsForNullMechanism,
+        )
+    }
+
+    /// Checks that the subnet takes this kind of call, and what is particular to that kind.
+    fn check_mode(&self, mechanism: Mechanism, call: &Call) -> Result<(), CallError> {
+        let Prechecks { state, hotkey, .. } = *self;
         let netuid = mechanism.netuid;
-        if let Call::BatchRevealWeights { reveals, .. } = call {
-            self.check_length(reveals.len())?;
-        }
-
-        // In a block, a call for root or for a mechanism that does not exist passes here. The call itself reports
-        // that.
-        let index = if self.is_pool {
-            mechanism.index()
-        } else {
-            epochs::existing(self.state, mechanism).filter(|_| netuid != ROOT)
-        };
-        let Some(index) = index else { return Ok(()) };
-        self.check_stake(netuid)?;
+        let rules = params::subnet(state, netuid);
 
         match call {
+            Call::SetWeights { uids, version_key, .. }
+            | Call::SetMechanismWeights { uids, version_key, .. } => {
+                ensure(!rules.commit_reveal_enabled, CallError::CommitRevealEnabled)?;
+                ensure(*version_key >= rules.weights_version_key, CallError::IncorrectWeightVersionKey)?;
+                let uid = self.uid(netuid)?;
+                let is_owner =
+                    subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*hotkey));
+                let has_permit = *uids == [uid] || is_owner || epochs::has_permit(state, netuid, uid);
+                ensure(has_permit, CallError::NeuronNoValidatorPermit)
+            }
+            _ if !rules.commit_reveal_enabled => Err(CallError::CommitRevealDisabled),
             Call::RevealWeights { reveal, .. } => {
+                let index = mechanism.index().ok_or(CallError::MechanismDoesNotExist)?;
                 self.check_reveals(netuid, index, std::slice::from_ref(reveal))
             }
-            Call::BatchRevealWeights { reveals, .. } => self.check_reveals(netuid, index, reveals),
-            Call::CommitTimelockedWeights { commit, round, .. }
-                if self.has_passed(netuid, commit, *round) =>
-            {
-                Err(CallError::InvalidRevealRound)
+            Call::CommitTimelockedWeights { commit, round, version, .. } => {
+                ensure(!self.has_passed(netuid, commit, *round), CallError::InvalidRevealRound)?;
+                ensure(*version == weights::COMMIT_REVEAL_VERSION, CallError::IncorrectCommitRevealVersion)?;
+                let most = null::most_sealed_bytes(state, netuid).unwrap_or(weights::MAX_SEALED_BYTES);
+                ensure(commit.len() <= most, CallError::CommitPayloadTooLarge)
             }
-            Call::CommitTimelockedWeights { .. } if !self.is_strict => Ok(()),
-            Call::CommitTimelockedWeights { .. } | Call::CommitWeights { .. } => {
-                self.check_rate(mechanism, CallError::CommittingWeightsTooFast)
-            }
-            // What remains sets weights openly. Commit-reveal forbids that, but the mempool of runtime 425 lets it
-            // pass.
-            _ if params::subnet(self.state, netuid).commit_reveal_enabled => {
-                ensure(self.is_pool && !self.is_strict, CallError::CommitRevealEnabled)
-            }
-            _ => self.check_rate(mechanism, CallError::SettingWeightsTooFast),
+            _ => Ok(()),
         }
     }
 
-    /// Under runtime 495, a batch needs at least one item, and can have at most one for each subnet.
+    /// Checks the rate limit, which a reveal does not have.
+    fn check_turn(&self, mechanism: Mechanism, call: &Call) -> Result<(), CallError> {
+        match call {
+            Call::RevealWeights { .. } => Ok(()),
+            Call::SetWeights { .. } | Call::SetMechanismWeights { .. } => {
+                self.check_rate(mechanism, CallError::SettingWeightsTooFast)
+            }
+            _ => self.check_rate(mechanism, CallError::CommittingWeightsTooFast),
+        }
+    }
+
+    /// Since runtime 495, a batch needs at least one item, and can have at most one for each subnet.
     fn check_length(&self, items: usize) -> Result<(), CallError> {
         let fits = !self.is_strict || (1..=subnets::netuids(self.state).len()).contains(&items);
         ensure(fits, CallError::InvalidBatchLength)

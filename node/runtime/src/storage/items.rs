@@ -32,10 +32,10 @@ use super::{
         of_vectors, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float, second_of, shares,
         sqrt_price, timelocked_commits, uids, word,
     },
-    records, timelocks,
+    records, subnet_records, timelocks,
     types::{
         AccountInfo, Balancer, Digest, GovernanceInfo, GuardInfo, LockState, NeuronCertificate, ProposalInfo,
-        Registration, SafeFloat, UsageTracker, Voters, block_number, subnet_identity,
+        Registration, SafeFloat, Voters, block_number, subnet_identity,
     },
 };
 use crate::{
@@ -60,7 +60,7 @@ use taonet_chain::{
         },
     },
     ledger::{
-        self, added_params, baskets, children, claims, collateral, commits, epochs, governance, identities,
+        self, added_params, baskets, children, claims, collateral, epochs, governance, identities,
         issuance::issuance,
         keys, liquid, locks, neurons, null, params,
         records::{coldkey_lineage, hotkey_lineage, staker_dividends},
@@ -222,11 +222,7 @@ items! {
         LastCommitment[I netuids, T timelocks::committers] = None, timelocks::last_commitment;
         RevealedCommitments[I netuids, T second_of(keys::REVEALED)] = None, timelocks::revealed;
         TimelockedIndex[] = Some(Default::default()), timelocks::index;
-        UsedSpaceOf[I netuids, T second_of(keys::COMMITMENT_SPACE)] = None, |at, (netuid, hotkey)| {
-            let last_epoch = subnets::state_of(at.state, netuid)?.clock.epoch_index;
-            let used_space = positive(identities::used(at.state, netuid, &hotkey, last_epoch))?;
-            Some(UsageTracker { last_epoch, used_space })
-        };
+        UsedSpaceOf[I netuids, T second_of(keys::COMMITMENT_SPACE)] = None, subnet_records::used_space;
         LastBondsReset[I netuids, T records::resetters] = None, records::last_bonds_reset;
     }
     SubtensorModule {
@@ -261,7 +257,8 @@ items! {
         SubnetLocked[I netuids] = Some(0), of_subnet(|subnet| subnet.locked.units());
         SubnetIdentitiesV3[B netuids] = None,
             |at, netuid| identities::subnet_identity(at.state, netuid).map(subnet_identity);
-        RegisteredSubnetCounter[I netuids] = Some(0), |at, netuid| positive(subnets::creations(at.state, netuid));
+        RegisteredSubnetCounter[I subnet_records::used_netuids] = Some(0),
+            |at, netuid| positive(subnets::creations(at.state, netuid));
         SubnetMechanism[I netuids] = Some(0), of_state(|subnet| u16::from(subnet.pool.mechanism == Mechanism::Dynamic));
         FirstEmissionBlockNumber[I netuids] = None,
             |at, netuid| subnets::state_of(at.state, netuid)?.first_emission_block;
@@ -292,16 +289,14 @@ items! {
         LastEpochBlock[I netuids] = Some(0), of_state(|subnet| subnet.clock.last_epoch_block);
         PendingEpochAt[I netuids] = Some(0), of_state(|subnet| subnet.clock.pending_epoch_at);
         SubnetEpochIndex[I netuids] = Some(0), of_state(|subnet| subnet.clock.epoch_index);
-        RootProp[I netuids] = Some(U96F32 { bits: 0 }),
-            of_state(|subnet| U96F32 { bits: subnet.root_proportion.to_bits() });
+        RootProp[I subnet_records::used_netuids] = Some(U96F32 { bits: 0 }), subnet_records::root_proportion;
         SubnetExcessTao[I netuids] = Some(0), of_state(|subnet| subnet.last.excess.units());
         SubnetRootSellTao[I netuids] = Some(0), of_state(|subnet| subnet.last.root_sold.units());
         SubnetTaoFlow[I netuids] = Some(0), of_state(|subnet| subnet.user_flow);
         SubnetProtocolFlow[I netuids] = Some(0), of_state(|subnet| subnet.protocol_flow);
         SubnetEmaProtocolFlow[I netuids] = None, records::flow(|averages| averages.protocol);
         POWRegistrationsThisInterval[I netuids] = Some(0), of_state(|subnet| subnet.registrations.works);
-        BurnRegistrationsThisInterval[I netuids] = Some(0),
-            of_state(|subnet| subnet.registrations.this_interval.saturating_sub(subnet.registrations.works));
+        BurnRegistrationsThisInterval[I netuids] = Some(0), subnet_records::burn_registrations;
 
         // Parameters of subnets whose items do not follow from their rows.
         AlphaValues[I netuids] = Some((SubnetParams::DEFAULT.alpha_low, SubnetParams::DEFAULT.alpha_high)),
@@ -354,11 +349,7 @@ items! {
         Weights[I indices, I uids] = Some(Vec::new()),
             |at, (index, uid)| non_empty(epochs::weights(at.state, index, uid));
         Bonds[I indices, I uids] = Some(Vec::new()), |at, (index, uid)| non_empty(epochs::bonds(at.state, index, uid));
-        WeightCommits[T indices, T second_of(keys::HASH_COMMITS)] = None, |at, (index, hotkey)| {
-            let commits = commits::by_hash(at.state, index, &hotkey).into_iter();
-            // The order is that of SDK 10: the block comes before the epoch.
-            non_empty(commits.map(|commit| (commit.hash, commit.block, commit.epoch, 0u64)).collect())
-        };
+        WeightCommits[T indices, T second_of(keys::HASH_COMMITS)] = None, subnet_records::hash_commits;
         TimelockedWeightCommits[T indices, T second_of(keys::TIMELOCKED)] = Some(Vec::new()), timelocked_commits;
 
         // Hotkeys.

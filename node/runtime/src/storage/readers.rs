@@ -323,7 +323,7 @@ pub(super) fn rate_limit_keys(at: &BlockState<'_>, (): ()) -> Vec<RateLimitKey> 
     all.extend(all_of(keys::HOTKEY_SWAP_CLOCKS)(at, ()).into_iter().map(RateLimitKey::LastTxBlock));
     all.extend(all_of(keys::TAKE_SET_AT)(at, ()).into_iter().map(RateLimitKey::LastTxBlockDelegateTake));
 
-    for netuid in netuids(at, ()) {
+    for netuid in super::subnet_records::used_netuids(at, ()) {
         all.extend(LIMITED.iter().map(|name| RateLimitKey::OwnerHyperparamUpdate(netuid, name())));
         all.push(RateLimitKey::SetSNOwnerHotkey(netuid));
     }

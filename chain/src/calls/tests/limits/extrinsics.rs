@@ -33,7 +33,7 @@ fn commits_exclude_each_other_in_the_mempool_only_under_a_rate_limit() {
     let commit = signed(&chain(), "//val-a", commit_timelocked(vec![7; 40], 9));
     let limits = ["weights_set_rate_limit=0", "weights_set_rate_limit=1"];
     let has_tag = network(495, "")
-        .each(limits, |chain, limit| hooks::tag(&chain.given(limit).state, &commit).is_some());
+        .each(limits, |chain, limit| !hooks::tags(&chain.given(limit).state, &commit).is_empty());
     assert_eq!(has_tag, [false, true]);
 }
 

@@ -1,0 +1,66 @@
+//! Reads the records of subnets and neurons that clients get in subtensor's own form since runtime 608.
+
+use super::{
+    readers::{all_of, netuids, non_empty, positive},
+    types::UsageTracker,
+};
+use crate::BlockState;
+use taonet_chain::{
+    AccountId, Hash,
+    extrinsic::types::public::U96F32,
+    ledger::{added_params::runtime, commits, identities, keys, subnets},
+    params::changes::Change,
+};
+
+fn is_exact(at: &BlockState<'_>) -> bool {
+    runtime(at.state).has_change(Change::SubnetRecords)
+}
+
+/// The netuids of an item that outlives a subnet.
+pub(super) fn used_netuids(at: &BlockState<'_>, (): ()) -> Vec<u16> {
+    let mut all = netuids(at, ());
+    if is_exact(at) {
+        all.extend(all_of(keys::REMAINS)(at, ()));
+    }
+    all
+}
+
+/// `RootProp`, which outlives a subnet.
+pub(super) fn root_proportion(at: &BlockState<'_>, netuid: u16) -> Option<U96F32> {
+    let proportion = match subnets::state_of(at.state, netuid) {
+        Some(subnet) => subnet.root_proportion,
+        None => subnets::last_root_proportion(at.state, netuid).filter(|_| is_exact(at))?,
+    };
+    Some(U96F32 { bits: proportion.to_bits() })
+}
+
+/// `BurnRegistrationsThisInterval`, which does not count on root.
+pub(super) fn burn_registrations(at: &BlockState<'_>, netuid: u16) -> Option<u16> {
+    let counts = subnets::state_of(at.state, netuid)?.registrations;
+    let is_counted = netuid != subnets::ROOT || !is_exact(at);
+    is_counted.then(|| counts.this_interval.saturating_sub(counts.works))
+}
+
+/// `UsedSpaceOf`, which keeps the numbers of a past epoch until the next commitment.
+pub(super) fn used_space(at: &BlockState<'_>, (netuid, hotkey): (u16, AccountId)) -> Option<UsageTracker> {
+    let space = identities::space(at.state, netuid, &hotkey)?;
+    let is_current = space.epoch == subnets::state_of(at.state, netuid)?.clock.epoch_index;
+    let used_space = positive(space.used).filter(|_| is_current || is_exact(at))?;
+    Some(UsageTracker { last_epoch: space.epoch, used_space })
+}
+
+/// `WeightCommits`. Older runtimes have the block before the epoch, as SDK 10 expects.
+pub(super) fn hash_commits(
+    at: &BlockState<'_>,
+    (index, hotkey): (u16, AccountId),
+) -> Option<Vec<(Hash, u64, u64, u64)>> {
+    let is_exact = is_exact(at);
+    let entries = commits::by_hash(at.state, index, &hotkey).into_iter().map(|commit| {
+        if is_exact {
+            (commit.hash, commit.epoch, commit.block, 0)
+        } else {
+            (commit.hash, commit.block, commit.epoch, 0)
+        }
+    });
+    non_empty(entries.collect())
+}
