@@ -48,6 +48,7 @@ errors! {
         CannotPayFee { needed: Tao, balance: Tao } "the fee is {needed} TAO, but the signer has only {balance} TAO";
         Call(error: CallError) "{}: {}", error.name(), error.sentence();
         DevelopmentRestricted "only governance may make development calls on this network, because restrict_dev is set";
+        UnknownCall "the runtime of this network does not have this call, or this type of proxy";
     }
 }
 
@@ -77,6 +78,11 @@ impl InvalidTransaction {
             Self::NonceAhead(_) => ("NonceAhead", Code::InvalidArgument, ASK_NONCE),
             Self::CannotPayFee { .. } => ("CannotPayFee", Code::InsufficientBalance, "Fund the signer."),
             Self::Call(error) => (error.name(), error.code(), error.remedy()),
+            Self::UnknownCall => (
+                CallError::NeedsNewerRuntime.name(),
+                Code::Disabled,
+                "Start a new network with --runtime 608.",
+            ),
             Self::DevelopmentRestricted => {
                 let remedy =
                     "Sign with the sudo key, or ask its holder to make the change or to send you TAO.";

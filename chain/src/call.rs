@@ -32,7 +32,7 @@ use crate::{
         drand,
         evm::ethereum::{Address, GAS_PER_COST, Message},
     },
-    params::{ParamId, ROOT},
+    params::{ParamId, ROOT, availability::Availability},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use nesting::Argument;
@@ -57,6 +57,8 @@ enum Flag {
     Hotkey,
     /// The call sets, commits or reveals a validator's weights. This implies `Hotkey`.
     Weights,
+    /// Runtimes before 608 do not have the call, and their blocks do not take it.
+    Since608,
 }
 
 /// Generates the enum `Call` and its methods from a table. A row has this form:
@@ -142,6 +144,8 @@ calls! {
     4 remark Remark { bytes: Vec<u8> } costs 100, by BROAD, Safe;
     /// Runs an Ethereum transaction ([`contracts`](crate::contracts)). The sender's Ethereum key signs it.
     5 ethereum_transact Ethereum { message: Box<Message> } costs message.gas_limit.div_ceil(GAS_PER_COST), by ONLY_ANY;
+    /// Like `remark`, and emits `Remarked` with the hash of the bytes.
+    6 remark_with_event RemarkWithEvent { bytes: Vec<u8> } costs 100, by BROAD, Safe, Since608;
 
     // Stake (staking.md sections 1 to 7 and 9). `limit` is a price in RAO per whole alpha. The call fails unless the
     // whole amount can trade within the limit. With `allow_partial`, it trades a part instead.
@@ -569,6 +573,26 @@ impl Call {
         let of_inner = inner.iter().map(|call| size_of::<(Inner, Call)>() + call.call().extra_memory());
         let fields = if let Call::SetCommitment { fields, .. } = self { fields.as_slice() } else { &[] };
         of_inner.sum::<usize>() + size_of_val(fields)
+    }
+
+    /// The runtimes that have this call with these arguments, whatever its inner calls are.
+    pub(crate) fn availability(&self) -> Availability {
+        match *self {
+            Call::AddProxy { proxy_type, .. }
+            | Call::RemoveProxy { proxy_type, .. }
+            | Call::CreatePure { proxy_type, .. }
+            | Call::KillPure { proxy_type, .. }
+            | Call::Proxy { force_proxy_type: Some(proxy_type), .. }
+            | Call::ProxyAnnounced { force_proxy_type: Some(proxy_type), .. } => proxy_type.availability(),
+            _ if self.has(Flag::Since608) => Availability::Since(608),
+            _ => Availability::Always,
+        }
+    }
+
+    /// Whether the runtime with this number has the call, and every call inside it.
+    pub fn exists_in(&self, runtime: u16) -> bool {
+        let inner = self.inner_calls().map_or(&[][..], |inner| inner.calls);
+        self.availability().includes(runtime) && inner.iter().all(|call| call.call().exists_in(runtime))
     }
 
     /// Whether the call exists on development networks only.

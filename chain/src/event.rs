@@ -387,6 +387,8 @@ events! {
     RealPaysFeeSet { real: AccountId, delegate: AccountId, pays_fee: bool } = 207,
     /// `who` paid the fee instead of the signer.
     FeePaidBy { who: AccountId } = 208,
+    /// An account made a remark. `hash` is the BLAKE2b-256 of its bytes.
+    Remarked { sender: AccountId, hash: Hash } = 3,
     /// The sudo account set the free balance of an account.
     BalanceSet { who: AccountId, free: Tao } = 209,
     /// In a call for several subnets, the weights or the commit for this subnet failed.

@@ -17,6 +17,7 @@
 //! `Param::read` (`params/text.rs`) are for people. A network's actual values are in `ledger/params.rs` and
 //! `ledger/added_params.rs`.
 
+pub mod availability;
 pub mod changes;
 pub mod names;
 pub mod ranges;

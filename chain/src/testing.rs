@@ -6,7 +6,7 @@
 use crate::{
     AccountId, BlockContext, Body, Call, CallError, DevOptions, Event, Genesis, Keypair, Transaction,
     dispatch,
-    extrinsic::{Extrinsic, SPEC_VERSION, TRANSACTION_VERSION, blake2_256},
+    extrinsic::{Edition, Extrinsic, SPEC_VERSION, TRANSACTION_VERSION, blake2_256},
     ledger::{accounts, tables},
     memory::MemoryChain,
     params::{revisions::Revision, runtimes::Runtime},
@@ -101,10 +101,13 @@ pub(crate) fn signed(chain: &MemoryChain, signer: &str, call: Call) -> Transacti
     Transaction::sign(&key(signer), body(chain, signer, call))
 }
 
-/// The next transaction of a signer, as an extrinsic that never expires. `call` is in subtensor's encoding.
+/// The next transaction of a signer, as an extrinsic that never expires. `call` is in subtensor's encoding. A network of
+/// runtime 608 takes only its own `spec_version`, so there that one counts.
 pub(crate) fn extrinsic(chain: &MemoryChain, signer: &str, spec_version: u32, call: &[u8]) -> Transaction {
     let key = key(signer);
     let genesis = chain.genesis();
+    let edition = Edition::of(&chain.state);
+    let spec_version = if edition >= Edition::Runtime608 { edition.spec_version() } else { spec_version };
     // `CheckMetadataHash` is off: it adds a 0 to the extensions, and another one to what is signed.
     let off: &[u8] = if spec_version > SPEC_VERSION { &[0] } else { &[] };
     // The era (0 means that it never expires), the nonce and the tip.

@@ -87,7 +87,7 @@ impl Extrinsic {
             valid_from: self.birth,
             valid_until: self.valid_until(parts.era)?,
             tip: Tao::new(parts.tip),
-            call: self.priced(self.as_signed(parts.decode_call()?)),
+            call: self.priced(self.as_signed(parts.decode_call(self.edition())?)),
         };
 
         // The fee is computed from the decoded body, so the extrinsic must not carry more bytes than that pays for.

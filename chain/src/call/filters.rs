@@ -10,7 +10,7 @@
 //!    `ledger::proxies::may_batch` depends on the runtime.
 
 use super::{BatchMode, Call};
-use crate::params::{Param, ParamId, WhoMaySet};
+use crate::params::{Param, ParamId, WhoMaySet, availability::Availability};
 use ProxyType::*;
 use borsh::{BorshDeserialize, BorshSerialize};
 use parity_scale_codec::{Decode, Encode};
@@ -46,10 +46,15 @@ macro_rules! proxy_types {
 proxy_types! {
     Any Owner NonCritical NonTransfer Senate NonFungible Triumvirate Governance Staking Registration Transfer
     SmallTransfer RootWeights ChildKeys SudoUncheckedSetCode SwapHotkey SubnetLeaseBeneficiary RootClaim BasketTrading
-    Validate Weights Lock GammaSpend
+    Validate Weights Lock GammaSpend Lending
 }
 
 impl ProxyType {
+    /// The runtimes that have this type.
+    pub const fn availability(self) -> Availability {
+        if matches!(self, Lending) { Availability::Since(608) } else { Availability::Always }
+    }
+
     /// Whether subtensor has retired this type. Such a proxy can be added, but can make no call.
     pub const fn is_deprecated(self) -> bool {
         matches!(self, Senate | Triumvirate | Governance | RootWeights)
@@ -60,7 +65,9 @@ impl ProxyType {
         match (self, call) {
             (Any, _) => true,
             // Nearly every type may make an atomic batch, because the calls inside it are checked again.
-            (_, Call::Batch { mode: BatchMode::All, .. }) => !self.is_deprecated() && self != GammaSpend,
+            (_, Call::Batch { mode: BatchMode::All, .. }) => {
+                !self.is_deprecated() && !matches!(self, GammaSpend | Lending)
+            }
             (SmallTransfer, Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. }) => {
                 amount.units() < SMALL_TRANSFER
             }
@@ -91,6 +98,7 @@ impl ProxyType {
                 | SubnetLeaseBeneficiary
                 | BasketTrading
                 | GammaSpend
+                | Lending
         );
 
         self == other || self == Any || (self == NonTransfer && is_below_non_transfer)

@@ -144,6 +144,7 @@ impl Call {
 
             // No wildcard: whoever adds a call must decide here whether it moves stake.
             Transfer { .. } | TransferKeepAlive { .. } | TransferAll { .. } | Batch { .. } | Remark { .. }
+            | RemarkWithEvent { .. }
             | Ethereum { .. } | TryAssociateHotkey { .. } | SetColdkeyAutoStakeHotkey { .. } | IncreaseTake { .. }
             | DecreaseTake { .. } | RegisterNetwork { .. } | StartCall { .. } | RegisterNetworkWithIdentity { .. }
             | SetSubnetIdentity { .. } | UpdateSymbol { .. } | DissolveNetwork { .. } | TriggerEpoch { .. }

@@ -26,7 +26,7 @@ use crate::{
         baskets, channels, collateral,
         evm::deposits,
         for_contracts, null, proposals, protection, proxies, restrictions,
-        substrate::storage,
+        substrate::{extrinsic::blake2_256, storage},
         swaps::{
             coldkey as swap_coldkey,
             hotkey::{self as swap_hotkey, Swap},
@@ -161,6 +161,9 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         }
         Call::Batch { calls, mode } => batch(state, block, caller, calls, *mode),
         Call::Remark { .. } => Ok(Vec::new()),
+        Call::RemarkWithEvent { bytes } => {
+            Ok(vec![Event::Remarked { sender: *origin, hash: blake2_256(bytes) }])
+        }
         // Top-level Ethereum transactions never reach this function: block execution passes them directly to
         // `contracts`. A message that arrives here is therefore nested in another call. It is rejected, because no
         // signature proves its sender.

@@ -25,7 +25,7 @@ use crate::{
     extensions::{
         evm::contracts::{self, Environment},
         substrate::{
-            extrinsic::{Extrinsic, Form, header::marked},
+            extrinsic::{Edition, Extrinsic, header::marked},
             free_failures, origins,
         },
     },
@@ -121,10 +121,14 @@ fn check_accounts(state: &dyn StateRead, body: &Body, needed: Tao) -> Result<(),
     Ok(())
 }
 
-/// Checks that an extrinsic has no signed extension that the network lacks.
+/// Checks that an extrinsic has no signed extension that the network lacks, and is signed for the network's calls.
 fn check_form(state: &dyn StateRead, transaction: &Transaction) -> Result<(), InvalidTransaction> {
-    match transaction.extrinsic().map(Extrinsic::form) {
-        Some(Form::Public) if Form::of(state) == Form::Short => Err(InvalidTransaction::BadSignature),
+    let Some(signed_for) = transaction.extrinsic().map(Extrinsic::edition) else { return Ok(()) };
+
+    match (signed_for, Edition::of(state)) {
+        (Edition::Runtime608, Edition::Runtime608) => Ok(()),
+        (Edition::Runtime608, _) | (_, Edition::Runtime608) => Err(InvalidTransaction::BadSignature),
+        (_, own) if signed_for.form() > own.form() => Err(InvalidTransaction::BadSignature),
         _ => Ok(()),
     }
 }
@@ -176,6 +180,11 @@ pub(crate) fn check_body(
     settings: &Settings,
     body: &Body,
 ) -> Result<(), InvalidTransaction> {
+    // The nodes of earlier releases cannot decode a newer call, so it must not even fail in a block.
+    if !body.call.exists_in(runtime(state).number) {
+        return Err(InvalidTransaction::UnknownCall);
+    }
+
     if let Call::Ethereum { message } = &body.call {
         // An Ethereum signature does not cover `body.tip`. To prevent tampering, the tip must equal the amount that is
         // computed from the signed gas price.

@@ -18,3 +18,8 @@ flags! {
     /// `serve_axon_tls` pays a fee if its certificate is too long.
     charges_long_certificates until FreeCertificates;
 }
+
+flags! {
+    /// Clients get the metadata of runtime 425 or 495, and a block takes only the calls that those have.
+    has_old_interface before Interface608;
+}

@@ -9,7 +9,7 @@
 //!
 //! The Substrate endpoint uses `call` to answer `state_call` and subtensor's own JSON-RPC methods. Start at the table
 //! `apis!`; the submodules compute the longer results. The names and types in the table are part of the metadata, so
-//! changing them needs a new `SPEC_VERSION` (see `metadata.rs`).
+//! changing them needs a new spec version (see `metadata.rs`).
 
 mod baskets;
 mod emission;
@@ -46,7 +46,7 @@ use subnets::{
 };
 use taonet_api::api_error::{ApiError, quoted};
 use taonet_chain::{
-    AccountId, BlockContext, Extrinsic, extrinsic,
+    AccountId, BlockContext, Extrinsic, availability, extrinsic,
     extrinsic::{
         Edition, TRANSACTION_VERSION,
         codec::{DecodeAll, Encode},
@@ -58,6 +58,7 @@ use taonet_chain::{
     },
     fees,
     ledger::{accounts, baskets as basket, issuance::issuance, params, stakes as stake, subnets as ledger},
+    params::availability::Availability,
     query,
 };
 use types::{ExtrinsicBytes, OpaqueMetadata, RuntimeVersion, structure};
@@ -75,12 +76,15 @@ const UNMODELLED_APIS: [&str; 2] = ["GammaRuntimeApi", "ContractsApi"];
 /// the name by which the expressions refer to the state of the queried block.
 macro_rules! apis {
     ($at:ident; $($api:ident {
-        $($name:ident($($argument:ident: $type:ty),*) -> $result:ty = $value:expr;)*
+        $($(#[$bound:ident($runtime:literal)])?
+            $name:ident($($argument:ident: $type:ty),*) -> $result:ty = $value:expr;)*
     })*) => {
         /// Calls a method, such as `SubnetInfoRuntimeApi_get_metagraph`, with encoded arguments. The result is encoded.
         #[allow(unused_variables)]
         pub(super) fn call($at: &BlockState<'_>, method: &str, arguments: &[u8]) -> Result<Vec<u8>, ApiError> {
-            $($(if method == concat!(stringify!($api), "_", stringify!($name)) {
+            $($(if method == concat!(stringify!($api), "_", stringify!($name))
+                $(&& Edition::of($at.state).has(availability!($bound $runtime)))?
+            {
                 let decoded = <($($type,)*)>::decode_all(&mut &*arguments);
                 let ($($argument,)*) = decoded.map_err(|_| {
                     let expected: &[&str] = &[$(concat!(stringify!($argument), ": ", stringify!($type))),*];
@@ -94,17 +98,24 @@ macro_rules! apis {
             Err(ApiError::not_found(sentence, "Reconnect to read the current metadata, which lists all APIs."))
         }
 
-        const APIS: &[(&str, &[Method])] = &[$((stringify!($api), &[$(
-            (stringify!($name), &[$((stringify!($argument), meta_type::<$type>)),*], meta_type::<$result>)
-        ),*])),*];
+        const APIS: &[(&str, &[(Availability, Method)])] = &[$((stringify!($api), &[$((
+            availability!($($bound $runtime)?),
+            (stringify!($name), &[$((stringify!($argument), meta_type::<$type>)),*], meta_type::<$result>),
+        )),*])),*];
     };
 }
 
 /// The name of a method, the names and types of its arguments, and the type of its result.
 type Method = (&'static str, &'static [(&'static str, fn() -> MetaType)], fn() -> MetaType);
 
+/// The APIs of an edition, with their methods.
+fn apis_in(edition: Edition) -> impl Iterator<Item = (&'static str, Vec<Method>)> {
+    let all = APIS.iter().map(move |&(name, methods)| (name, edition.select(methods)));
+    all.filter(|(_, methods)| !methods.is_empty())
+}
+
 /// The methods with their types.
-pub(super) fn runtime_apis() -> Vec<RuntimeApiMetadata> {
+pub(super) fn runtime_apis(edition: Edition) -> Vec<RuntimeApiMetadata> {
     let method = |&(name, inputs, output): &Method| {
         let inputs = inputs.iter().map(|&(name, kind)| RuntimeApiMethodParamMetadata { name, ty: kind() });
         // Baskets do not trade here, and there is no index of their prices.
@@ -113,13 +124,13 @@ pub(super) fn runtime_apis() -> Vec<RuntimeApiMetadata> {
         RuntimeApiMethodMetadata { name, inputs: inputs.collect(), output: output(), docs }
     };
 
-    let api = |&(name, methods): &(&'static str, &[Method])| RuntimeApiMetadata {
+    let api = |(name, methods): (&'static str, Vec<Method>)| RuntimeApiMetadata {
         name,
         methods: methods.iter().map(method).collect(),
         docs: if UNMODELLED_APIS.contains(&name) { vec![NOT_MODELLED] } else { Vec::new() },
     };
 
-    APIS.iter().map(api).collect()
+    apis_in(edition).map(api).collect()
 }
 
 // A row reads `method(arguments) -> Result = expression;`, and clients call it as `Api_method`. The expression sees
@@ -269,7 +280,7 @@ apis! { at;
             baskets::previews(at.state, &coldkey);
     }
     ProxyFilterRuntimeApi {
-        get_proxy_types() -> Vec<ProxyTypeInfo> = proxies::types();
+        get_proxy_types() -> Vec<ProxyTypeInfo> = proxies::types(Edition::of(at.state));
         // SDK 10 uses the second name.
         get_proxy_filters(proxy_types: Option<Vec<u8>>) -> Vec<ProxyFilterInfo> =
             proxies::filters(at.state, proxy_types.as_deref());
@@ -292,7 +303,7 @@ apis! { at;
         ) -> ContractResult = ContractResult {
             gas_consumed: weight(0, 0), gas_required: weight(0, 0), storage_deposit: StorageDeposit::Charge(0),
             debug_message: b"ink! contracts are not modelled".into(), events: None,
-            result: Err(errors::named("ContractNotFound").unwrap_or(DispatchError::Other)),
+            result: Err(errors::named("ContractNotFound", Edition::of(at.state)).unwrap_or(DispatchError::Other)),
         };
         get_storage(address: AccountId, key: Vec<u8>) -> Result<Option<Vec<u8>>, ContractAccessError> =
             Err(ContractAccessError::DoesntExist);
@@ -343,7 +354,9 @@ pub(super) fn runtime_version(edition: Edition) -> RuntimeVersion {
         authoring_version: 1,
         spec_version: edition.spec_version(),
         impl_version: 1,
-        apis: APIS.iter().map(|(name, _)| (Blake2b::<U8>::digest(name).into(), api_version(name))).collect(),
+        apis: apis_in(edition)
+            .map(|(name, _)| (Blake2b::<U8>::digest(name).into(), api_version(name)))
+            .collect(),
         transaction_version: TRANSACTION_VERSION,
         system_version: 1,
     }

@@ -4,11 +4,12 @@
 //! their defaults.
 //!
 //! `metadata.rs` calls `of_pallet` for each pallet. The chain does not read this table, so changing a number here
-//! changes only what clients are told. It also changes the metadata, which needs a new `SPEC_VERSION`.
+//! changes only what clients are told. It also changes the metadata, which needs a new spec version.
 
 use crate::{apis::runtime_version, storage::types::block_number};
 use frame_metadata::v15::PalletConstantMetadata;
 use taonet_chain::{
+    availability,
     extrinsic::{
         Edition,
         codec::{Compact, Encode},
@@ -30,13 +31,18 @@ const NETWORK: NetworkParams = NetworkParams::DEFAULT;
 const MAINNET_SLOT_MS: u64 = 12_000;
 
 macro_rules! constants {
-    ($slot_ms:ident, $edition:ident; $($pallet:ident { $($name:ident = $value:expr;)* })*) => {
+    ($slot_ms:ident, $edition:ident; $($pallet:ident {
+        $($(#[$bound:ident($runtime:literal)])? $name:ident = $value:expr;)*
+    })*) => {
         /// The constants of a pallet. `slot_ms` is the network's time between blocks.
         pub(crate) fn of_pallet(pallet: &str, $slot_ms: u64, $edition: Edition) -> Vec<PalletConstantMetadata> {
-            match pallet {
-                $(stringify!($pallet) => vec![$(constant(stringify!($name), &$value)),*],)*
+            let rows = match pallet {
+                $(stringify!($pallet) => vec![$(
+                    (availability!($($bound $runtime)?), constant(stringify!($name), &$value))
+                ),*],)*
                 _ => Vec::new(),
-            }
+            };
+            rows.into_iter().filter_map(|(availability, row)| $edition.has(availability).then_some(row)).collect()
         }
     };
 }

@@ -3,26 +3,32 @@
 //! Rules:
 //! 1. An error has the pallet and the number that the error of the same name has in subtensor. If several pallets have
 //!    that name, the first in the table counts, except for two errors of the setters in `AdminUtils`.
-//! 2. The errors that only this network has belong to `SubtensorModule`. They follow its other errors without a
-//!    gap, because SDK 9 finds an error by its position.
+//! 2. The errors that only this network has belong to the pallet `Taonet`. Before runtime 608, they follow the errors
+//!    of `SubtensorModule` without a gap, because SDK 9 finds an error by its position.
 //!
-//! A `CallError` is matched with subtensor's error by its name, in `From<CallError>`, so a new `CallError` needs no
-//! entry here. `variants` lists the same errors with the same numbers for the metadata.
+//! A `CallError` is matched with subtensor's error by its name, in `to_subtensor`, so a new `CallError` needs no entry
+//! here. `of_pallet` lists the same errors with the same numbers for the metadata.
 //!
 //! The table at the end copies subtensor's lists, each under the index of its pallet. A name's position is its
-//! number, so the names must stay in their order. Appending one to `SubtensorModule` shifts the numbers of all errors
-//! that only this network has. Those follow the order of `CallError::ALL`, and must fit into one byte.
+//! number, so the names must stay in their order. The errors that only this network has follow the order of
+//! `CallError::ALL`.
 
 mod wording;
 
 use crate::events::types::{DispatchError, ModuleError, TokenError};
 use taonet_chain::{
-    CallError,
-    extrinsic::scale_info::{Variant, form::MetaForm},
+    CallError, availability,
+    extrinsic::{
+        Edition,
+        scale_info::{Path, Type, TypeDefVariant, Variant},
+        types::public::pallet_module,
+    },
+    params::availability::Availability,
 };
 
 const SUBTENSOR_MODULE: u8 = 7;
 const ADMIN_UTILS: u8 = 19;
+const TAONET: u8 = 200;
 
 /// The name of an error in subtensor. It differs from ours in a few cases, such as its single error for all filters.
 const fn subtensor_name(error: CallError) -> &'static str {
@@ -36,7 +42,7 @@ const fn subtensor_name(error: CallError) -> &'static str {
 }
 
 /// The error of subtensor with this name.
-pub(crate) fn named(name: &str) -> Option<DispatchError> {
+pub(crate) fn named(name: &str, edition: Edition) -> Option<DispatchError> {
     match name {
         "BadOrigin" => Some(DispatchError::BadOrigin),
         "BelowMinimum" => Some(DispatchError::Token(TokenError::BelowMinimum)),
@@ -44,65 +50,74 @@ pub(crate) fn named(name: &str) -> Option<DispatchError> {
         "Frozen" => Some(DispatchError::Token(TokenError::Frozen)),
         "FundsUnavailable" => Some(DispatchError::Token(TokenError::FundsUnavailable)),
         "NotExpendable" => Some(DispatchError::Token(TokenError::NotExpendable)),
-        _ => ERRORS.iter().find_map(|&(pallet, _)| named_in(pallet, name)),
+        _ => ERRORS.iter().find_map(|&(pallet, _)| named_in(pallet, name, edition)),
     }
 }
 
 /// The error with this name in the pallet with this index. An error's number is its position in the pallet's list.
-fn named_in(pallet: u8, name: &str) -> Option<DispatchError> {
-    let (_, names) = ERRORS.iter().find(|(index, _)| *index == pallet)?;
-    (0..).zip(*names).find(|(_, other)| **other == name).map(|(number, _)| of_pallet(pallet, number))
+fn named_in(pallet: u8, name: &str, edition: Edition) -> Option<DispatchError> {
+    position(pallet, &names_in_subtensor(pallet, edition), name)
 }
 
-fn of_pallet(index: u8, number: u8) -> DispatchError {
-    DispatchError::Module(ModuleError { index, error: [number, 0, 0, 0] })
+fn position(index: u8, names: &[&str], name: &str) -> Option<DispatchError> {
+    let number = u8::try_from(names.iter().position(|other| *other == name)?).ok()?;
+    Some(DispatchError::Module(ModuleError { index, error: [number, 0, 0, 0] }))
 }
 
-/// The errors that only this network has, with their numbers.
-fn taonet_only_errors() -> impl Iterator<Item = (u8, &'static CallError)> {
-    // Their numbers continue after subtensor's errors of `SubtensorModule`, the first pallet in the table.
-    let first_number = ERRORS.first().map_or(0, |(_, names)| names.len());
-    let errors = CallError::ALL.iter().filter(|error| named(subtensor_name(**error)).is_none());
-    (0..=u8::MAX).skip(first_number).zip(errors)
+fn names_in_subtensor(pallet: u8, edition: Edition) -> Vec<&'static str> {
+    let parts = ERRORS.iter().filter(|(index, _)| *index == pallet);
+    parts.flat_map(|(_, parts)| edition.select(parts).concat()).collect()
 }
 
-impl From<CallError> for DispatchError {
-    fn from(error: CallError) -> DispatchError {
-        let in_subtensor = match error {
-            // Several pallets have errors of these names. The setters return those of `AdminUtils`.
-            CallError::InvalidAdminValue | CallError::Deprecated => {
-                named_in(ADMIN_UTILS, subtensor_name(error))
-            }
-            _ => named(subtensor_name(error)),
-        };
-        if let Some(dispatch_error) = in_subtensor {
-            return dispatch_error;
-        }
+/// The pallet of the errors that only this network has.
+fn own_pallet(edition: Edition) -> u8 {
+    if edition < Edition::Runtime608 { SUBTENSOR_MODULE } else { TAONET }
+}
 
-        match taonet_only_errors().find(|(_, other)| **other == error) {
-            Some((number, _)) => of_pallet(SUBTENSOR_MODULE, number),
-            None => DispatchError::Other,
-        }
+/// All errors of a pallet, in the order of their numbers.
+fn names(pallet: u8, edition: Edition) -> Vec<&'static str> {
+    let mut names = names_in_subtensor(pallet, edition);
+    if pallet == own_pallet(edition) {
+        let errors = CallError::ALL.iter().filter(|error| edition.has(error.availability()));
+        names
+            .extend(errors.map(|error| subtensor_name(*error)).filter(|name| named(name, edition).is_none()));
     }
+    names
 }
 
-/// The errors of a pallet for the metadata.
-pub(crate) fn variants(pallet: u8) -> Vec<Variant<MetaForm>> {
-    let names =
-        ERRORS.iter().filter(|(index, _)| *index == pallet).flat_map(|(_, names)| names.iter().copied());
-    let mut errors: Vec<(u8, &'static str)> = (0..).zip(names).collect();
-    if pallet == SUBTENSOR_MODULE {
-        errors.extend(taonet_only_errors().map(|(number, error)| (number, error.name())));
-    }
+/// An error as the clients of an edition read it.
+pub(crate) fn to_subtensor(error: CallError, edition: Edition) -> DispatchError {
+    let name = subtensor_name(error);
+    let in_subtensor = match error {
+        // Several pallets have errors of these names. The setters return those of `AdminUtils`.
+        CallError::InvalidAdminValue | CallError::Deprecated => named_in(ADMIN_UTILS, name, edition),
+        _ => named(name, edition),
+    };
 
-    let variant = |(number, name)| Variant::new(name, Vec::new(), number, wording::docs(name));
-    errors.into_iter().map(variant).collect()
+    let pallet = own_pallet(edition);
+    in_subtensor.or_else(|| position(pallet, &names(pallet, edition), name)).unwrap_or(DispatchError::Other)
 }
 
+/// The type of a pallet's errors in the metadata.
+pub(crate) fn of_pallet(pallet: u8, edition: Edition) -> Type {
+    let variant = |(number, name)| Variant::new(name, Vec::new(), number, wording::docs(name, edition));
+    let variants = TypeDefVariant::new((0..=u8::MAX).zip(names(pallet, edition)).map(variant));
+    Type::new(Path::new("Error", pallet_module(pallet)), [], variants, Vec::new())
+}
+
+/// Some errors that follow each other, and the runtimes that have them.
+type Names = (Availability, &'static [&'static str]);
+
+/// A mark applies to the names from there to the next mark, or to the end of the pallet.
 macro_rules! errors {
-    ($($index:literal $pallet:ident { $($name:ident)* })*) => {
-        /// The pallets with the names of their errors, which are numbered from 0. `SubtensorModule` is the first.
-        const ERRORS: &[(u8, &[&str])] = &[$(($index, &[$(stringify!($name)),*])),*];
+    ($($index:literal $pallet:ident {
+        $($name:ident)* $(#[$bound:ident($runtime:literal)] $($marked:ident)*)*
+    })*) => {
+        /// The pallets with the names of their errors, which are numbered from 0.
+        const ERRORS: &[(u8, &[Names])] = &[$(($index, &[
+            (availability!(), &[$(stringify!($name)),*]),
+            $((availability!($bound $runtime), &[$(stringify!($marked)),*])),*
+        ])),*];
     };
 }
 
@@ -148,6 +163,20 @@ errors! {
         BasketDepositPending InvalidBatchLength TooManyStakingHotkeys ColdkeySwapTooHeavy BasketConcentrationCapExceeded
         BasketTradingDisabled BasketTradingFrozen BasketTurnoverBudgetExceeded BasketSameSubnet
         BasketLiquidityCapExceeded BasketMinOutNotMet BasketSwapBatchEmpty CommitPayloadTooLarge CommitQueueFull
+        #[Since(608)]
+        AccountRejectsStakingHotkeyGrowth EmissionWeightsLengthMismatch EmissionWeightIndexOutOfRange
+        EmissionWeightIndexDuplicated EmissionWeightsDoNotSumToOne BurnEmissionMustBeZero RecycleEmissionMustBeZero
+        OwnerEmissionAboveMaximum LeasedSubnetOwnerCutBelowMinimum ValidatorEmissionAboveMaximum
+        ValidatorEmissionTooLowToPreserveRoot MinerEmissionBelowMinimum EmissionWeightsNotSettableOnRoot
+        ColdkeySwapDestinationReserved ColdkeySwapDestinationReservationNotFound HotkeyOwnerPolicyViolation
+        TaoUsdPriceUnavailable GammaDisabled TooManyGammaDeposits GammaDepositDoesNotExist GammaDepositNotEmpty
+        GammaDepositSpenderMismatch GammaDepositDailySpendCapMismatch NotGammaDepositSpender InsufficientGammaBalance
+        GammaDepositDailySpendCapExceeded BurnRecycleEmissionAboveMaximum EmissionSlotsNotAscending
+        GammaEmissionAboveMaximum GammaEmissionTargetNotWhitelisted TooManyGammaShares
+        GammaEmissionNotSettableOnLeasedSubnet ServiceDoesNotExist NotMechWeightDelegate TooManyWeightsForNullMechanism
+        HotkeyStillInUse NewColdKeyIsSameWithOld ColdkeySwapDestinationHasLendingPositions LendingSwapNotFilled
+        BasketSellAllowanceExceeded InvalidPoolLiquidityTaxBps InvalidStakerYieldHalfLife SubnetOwnerRemarkTooLong
+        ColdkeySwapDestinationNotAllowed
     }
     0 System {
         InvalidSpecName SpecVersionNeedsToIncrease FailedToExtractRuntimeVersion NonDefaultComposite NonZeroRefCount
@@ -194,15 +223,18 @@ errors! {
 
 #[cfg(test)]
 mod tests {
-    use super::{DispatchError, variants};
+    use super::{DispatchError, Edition, of_pallet, to_subtensor};
+    use crate::metadata::variants;
     use taonet_chain::CallError;
 
     #[test]
     fn a_client_finds_the_name_of_every_error() {
-        for error in CallError::ALL {
-            match DispatchError::from(*error) {
+        let editions = [Edition::NewerStorage, Edition::Runtime608];
+        let all = CallError::ALL.iter().flat_map(|error| editions.map(|edition| (error, edition)));
+        for (error, edition) in all.filter(|(error, edition)| edition.has(error.availability())) {
+            match to_subtensor(*error, edition) {
                 DispatchError::Module(module) => {
-                    let found = &variants(module.index)[usize::from(module.error[0])];
+                    let found = &variants(of_pallet(module.index, edition))[usize::from(module.error[0])];
                     assert_eq!((found.index, found.name), (module.error[0], super::subtensor_name(*error)));
                 }
                 _ => assert!(

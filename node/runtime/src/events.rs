@@ -23,16 +23,20 @@ mod convert;
 pub(crate) mod table;
 pub(crate) mod types;
 
-use crate::{constants::weight, metadata::pallet_enums, not_modelled};
+use crate::{constants::weight, errors, metadata::runtime_events, not_modelled};
 use std::collections::BTreeMap;
 use table::SubtensorEvent;
 use taonet_chain::{
     CallError, Event, Extrinsic, Hash, Receipt, Transaction,
     extrinsic::{
-        blake2_256,
+        Edition, blake2_256,
         codec::{Encode, Output},
         scale_info::{Type, TypeInfo, TypeParameter, meta_type},
-        types::{FieldInfo, add_not_modelled, enum_type, public::H160, struct_type},
+        types::{
+            FieldInfo, add_not_modelled, enum_type,
+            public::{H160, pallet_module},
+            struct_type,
+        },
     },
     field_infos,
     ledger::{
@@ -43,8 +47,8 @@ use taonet_chain::{
 };
 use taonet_node::substrate::BlockState;
 use types::{
-    DispatchClass, DispatchError, DispatchEventInfo, ExitError, ExitReason, ExitRevert, ExitSucceed, Pays,
-    Phase, SafeModeExit,
+    DispatchClass, DispatchEventInfo, ExitError, ExitReason, ExitRevert, ExitSucceed, Pays, Phase,
+    SafeModeExit,
 };
 
 /// The number of the pallet for calls of governance.
@@ -90,13 +94,15 @@ impl TypeInfo for RuntimeEvent {
     type Identity = Self;
 
     fn type_info() -> Type {
-        pallet_enums("RuntimeEvent", |pallet| pallet.events)
+        runtime_events(Edition::Short)
     }
 }
 
 /// The type of a pallet's events in the metadata: those that taonet emits, and those that only subtensor has.
-pub(crate) fn of_pallet(index: u8, module: &'static str) -> Type {
-    let in_this_pallet = |(pallet, event): table::Row| (pallet == index).then_some(event);
+pub(crate) fn of_pallet(index: u8, edition: Edition) -> Type {
+    let in_this_pallet = |(pallet, availability, event): table::Row| {
+        (pallet == index && edition.has(availability)).then_some(event)
+    };
 
     let of_parameters = table::OF_PARAMETERS.iter().map(table::OfParameter::row);
     let emitted: Vec<_> =
@@ -104,12 +110,12 @@ pub(crate) fn of_pallet(index: u8, module: &'static str) -> Type {
     let never_emitted: Vec<_> =
         not_modelled::events::EVENTS.iter().copied().filter_map(in_this_pallet).collect();
 
-    add_not_modelled(enum_type(module, "Event", &emitted), &never_emitted)
+    add_not_modelled(enum_type(pallet_module(index), "Event", &emitted), &never_emitted)
 }
 
 /// Collects the translated events of a block.
-#[derive(Default)]
 struct EventCollector {
+    edition: Edition,
     /// The index of the extrinsic; `None` in the block step.
     extrinsic: Option<u32>,
     all: Vec<EventRecord>,
@@ -125,7 +131,12 @@ impl EventCollector {
     }
 
     fn add(&mut self, event: &SubtensorEvent) {
-        self.all.push(EventRecord::new(&self.phase(), &event.bytes()));
+        self.add_in(&self.phase(), event);
+    }
+
+    /// Adds an event, unless the edition lacks it.
+    fn add_in(&mut self, phase: &Phase, event: &SubtensorEvent) {
+        self.all.extend(event.bytes(self.edition).map(|bytes| EventRecord::new(phase, &bytes)));
     }
 
     /// Translates a taonet event and adds the result, which may be none, one or several events.
@@ -139,7 +150,10 @@ impl EventCollector {
 
         if let Event::ParamSet { netuid, setting } = *event {
             let phase = self.phase();
-            self.all.extend(table::of_setting(netuid, setting).map(|event| EventRecord::new(&phase, &event)));
+            self.all.extend(
+                table::of_setting(netuid, setting, self.edition)
+                    .map(|event| EventRecord::new(&phase, &event)),
+            );
         } else if let Event::IncentiveAlphaEmittedToMiners { netuid, .. } = *event
             && self.mined.contains_key(&(netuid, netuid))
         {
@@ -149,7 +163,7 @@ impl EventCollector {
                     self.add(&SubtensorEvent::IncentiveAlphaEmittedToMiners { netuid: index, emissions });
                 }
             }
-        } else if let Some(converted) = convert::to_subtensor(event) {
+        } else if let Some(converted) = convert::to_subtensor(event, self.edition) {
             self.add(&converted);
         }
     }
@@ -162,7 +176,13 @@ pub(crate) fn of_block(
     parent: Option<(&dyn StateRead, &[Movement])>,
 ) -> Vec<EventRecord> {
     let Some((transactions, results)) = (at.executed)() else { return Vec::new() };
-    let mut collector = EventCollector::default();
+    let mut collector = EventCollector {
+        edition: Edition::of(at.state),
+        extrinsic: None,
+        all: Vec::new(),
+        mined: BTreeMap::new(),
+        is_in_failures: false,
+    };
 
     // The movements come in parts: first that of the block step, then one for each transaction.
     let mut parts = parent.iter().flat_map(|(_, all)| all.split(|movement| *movement == Movement::EndOfPart));
@@ -195,7 +215,7 @@ pub(crate) fn of_block(
             && runtime(at.state).cleanup_event
         {
             let completed = SubtensorEvent::NetworkDissolveCleanupCompleted { netuid };
-            collector.all.push(EventRecord::new(&Phase::Finalization, &completed.bytes()));
+            collector.add_in(&Phase::Finalization, &completed);
         }
     }
 
@@ -254,7 +274,7 @@ impl Executed<'_> {
         balances::merge(collector, events, movements.map(|_| call));
 
         // An Ethereum transaction or a `Sudo.sudo` reports the inner result in an event, and itself succeeds.
-        let mut outcome = receipt.result.map_err(DispatchError::from);
+        let mut outcome = receipt.result.map_err(|error| errors::to_subtensor(error, collector.edition));
         if let Some(executed) = events.iter().find_map(|event| ethereum(event, receipt.result)) {
             collector.add(&executed);
             outcome = Ok(());

@@ -4,8 +4,8 @@
 //! 1. Pallets have subtensor's names and numbers. Their calls, events and storage are generated from the same types and
 //!    tables that the node uses to decode calls and answer queries.
 //! 2. Types have subtensor's paths and type parameters, because clients and their generated code name them so.
-//! 3. Clients keep the metadata of a spec version forever. So changed metadata needs a new
-//!    [`SPEC_VERSION`](taonet_chain::extrinsic::SPEC_VERSION); a test enforces this.
+//! 3. Clients keep the metadata of a spec version forever. So that of runtimes 425 and 495 never changes, and a
+//!    change to that of 608 needs a new [`Edition::spec_version`]; a test enforces this.
 //!
 //! Start at `cached`. It calls `pallets`, which collects each pallet's parts from `storage`, `not_modelled`,
 //! `events`, `errors`, `constants` and the chain's `RuntimeCall`, by the pallet's name or index in the table
@@ -34,13 +34,13 @@ use std::{
 use taonet_chain::{
     AccountId,
     extrinsic::{
-        Edition, Form, calls,
+        Edition, calls,
         codec::Encode,
         scale_info::{
-            Field, IntoPortable, MetaType, Path, Registry, Type, TypeDef, TypeDefPrimitive, TypeDefVariant,
-            TypeInfo, Variant, form::PortableForm, meta_type,
+            Field, IntoPortable, MetaType, Path, Type, TypeDef, TypeDefPrimitive, TypeDefVariant, TypeInfo,
+            Variant, form::PortableForm, meta_type,
         },
-        types::public::pallet_module,
+        types::Types,
     },
 };
 use taonet_node::substrate::BlockState;
@@ -52,7 +52,7 @@ impl TypeInfo for RuntimeError {
     type Identity = Self;
 
     fn type_info() -> Type {
-        pallet_enums("RuntimeError", |pallet| pallet.errors)
+        runtime_errors(Edition::Short)
     }
 }
 
@@ -71,43 +71,43 @@ fn cached(version: u32, slot_ms: u64, edition: Edition) -> Option<Vec<u8>> {
     type Key = (u32, u64, Edition);
     static CACHE: Mutex<BTreeMap<Key, Vec<u8>>> = Mutex::new(BTreeMap::new());
 
-    let describe: fn(Vec<PalletMetadata>, Form) -> RuntimeMetadataPrefixed = match version {
-        14 => |pallets, form| metadata_14(pallets, form).into(),
-        15 => |pallets, form| metadata_15(pallets, form).into(),
+    let describe: fn(Vec<PalletMetadata>, Edition) -> RuntimeMetadataPrefixed = match version {
+        14 => |pallets, edition| metadata_14(pallets, edition).into(),
+        15 => |pallets, edition| metadata_15(pallets, edition).into(),
         _ => return None,
     };
     let compute = || {
         let mut pallets = pallets(slot_ms, edition);
-        if edition == Edition::NewerStorage {
+        if edition >= Edition::NewerStorage {
             account::wrap(&mut pallets);
         }
-        describe(pallets, edition.form()).encode()
+        describe(pallets, edition).encode()
     };
 
     let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
     Some(cache.entry((version, slot_ms, edition)).or_insert_with(compute).clone())
 }
 
-fn metadata_15(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV15 {
+fn metadata_15(pallets: Vec<PalletMetadata>, edition: Edition) -> RuntimeMetadataV15 {
     let outer_enums = OuterEnums {
         call_enum_ty: meta_type::<calls::RuntimeCall>(),
         event_enum_ty: meta_type::<RuntimeEvent>(),
         error_enum_ty: meta_type::<RuntimeError>(),
     };
 
-    let (mut registry, pallets) = registered(pallets);
+    let (mut types, pallets) = registered(pallets, edition);
     RuntimeMetadataV15 {
         pallets,
-        extrinsic: extensions::extrinsic_15(form).into_portable(&mut registry),
-        ty: registry.register_type(&meta_type::<not_modelled::types::Runtime>()),
-        apis: registry.map_into_portable(apis::runtime_apis()),
-        outer_enums: outer_enums.into_portable(&mut registry),
+        extrinsic: extensions::extrinsic_15(edition.form()).into_portable(&mut types.registry),
+        ty: types.registry.register_type(&meta_type::<not_modelled::types::Runtime>()),
+        apis: types.registry.map_into_portable(apis::runtime_apis(edition)),
+        outer_enums: outer_enums.into_portable(&mut types.registry),
         custom: CustomMetadata { map: BTreeMap::new() },
-        types: registry.into(),
+        types: types.finish(),
     }
 }
 
-fn metadata_14(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV14 {
+fn metadata_14(pallets: Vec<PalletMetadata>, edition: Edition) -> RuntimeMetadataV14 {
     let pallet = |pallet: PalletMetadata<PortableForm>| v14::PalletMetadata {
         name: pallet.name,
         storage: pallet.storage,
@@ -118,29 +118,40 @@ fn metadata_14(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV14 {
         index: pallet.index,
     };
 
-    let (mut registry, pallets) = registered(pallets);
+    let (mut types, pallets) = registered(pallets, edition);
     RuntimeMetadataV14 {
         pallets: pallets.into_iter().map(pallet).collect(),
-        extrinsic: extensions::extrinsic_14(form).into_portable(&mut registry),
-        ty: registry.register_type(&meta_type::<not_modelled::types::Runtime>()),
-        types: registry.into(),
+        extrinsic: extensions::extrinsic_14(edition.form()).into_portable(&mut types.registry),
+        ty: types.registry.register_type(&meta_type::<not_modelled::types::Runtime>()),
+        types: types.finish(),
     }
 }
 
 /// Assigns ids to the types of the pallets. The ids are the same in both versions, because SDK 10.2 combines the
 /// storage entries of version 14 with the types of version 15. That SDK also expects type 0 to be the account type.
-fn registered(pallets: Vec<PalletMetadata>) -> (Registry, Vec<PalletMetadata<PortableForm>>) {
-    let mut registry = Registry::new();
-    registry.register_type(&meta_type::<AccountId>());
-    let pallets = registry.map_into_portable(pallets);
-    (registry, pallets)
+fn registered(pallets: Vec<PalletMetadata>, edition: Edition) -> (Types, Vec<PalletMetadata<PortableForm>>) {
+    let mut types = Types::default();
+    types.registry.register_type(&meta_type::<AccountId>());
+    let pallets = types.registry.map_into_portable(pallets);
+
+    // The enums describe themselves as they were before runtime 608.
+    if edition >= Edition::Runtime608 {
+        types.describe_calls(edition);
+        types.describe(meta_type::<RuntimeEvent>(), runtime_events(edition));
+        types.describe(meta_type::<RuntimeError>(), runtime_errors(edition));
+        for pallet in PALLETS {
+            types.describe((pallet.events)(), events::of_pallet(pallet.index, edition));
+            types.describe((pallet.errors)(), errors::of_pallet(pallet.index, edition));
+        }
+    }
+    (types, pallets)
 }
 
 /// A pallet, with the types of its events and errors.
-pub(super) struct Pallet {
+struct Pallet {
     index: u8,
     name: &'static str,
-    pub(super) events: fn() -> MetaType,
+    events: fn() -> MetaType,
     errors: fn() -> MetaType,
 }
 
@@ -174,7 +185,7 @@ impl<const INDEX: u8> TypeInfo for Events<INDEX> {
     type Identity = Self;
 
     fn type_info() -> Type {
-        events::of_pallet(INDEX, pallet_module(INDEX))
+        events::of_pallet(INDEX, Edition::Short)
     }
 }
 
@@ -182,19 +193,35 @@ impl<const INDEX: u8> TypeInfo for Errors<INDEX> {
     type Identity = Self;
 
     fn type_info() -> Type {
-        Type::new(
-            Path::new("Error", pallet_module(INDEX)),
-            [],
-            TypeDefVariant::new(errors::variants(INDEX)),
-            Vec::new(),
-        )
+        errors::of_pallet(INDEX, Edition::Short)
     }
 }
 
-/// An enum with a variant for each pallet whose own enum, `inner`, is not empty.
-pub(super) fn pallet_enums(name: &'static str, inner: fn(&Pallet) -> fn() -> MetaType) -> Type {
+impl Pallet {
+    /// The type of its events, if it has any.
+    fn events_in(&self, edition: Edition) -> Option<MetaType> {
+        (!variants(events::of_pallet(self.index, edition)).is_empty()).then(self.events)
+    }
+
+    /// The type of its errors, if it has any.
+    fn errors_in(&self, edition: Edition) -> Option<MetaType> {
+        (!variants(errors::of_pallet(self.index, edition)).is_empty()).then(self.errors)
+    }
+}
+
+/// Describes the events of all pallets.
+pub(super) fn runtime_events(edition: Edition) -> Type {
+    pallet_enums("RuntimeEvent", |pallet| pallet.events_in(edition))
+}
+
+fn runtime_errors(edition: Edition) -> Type {
+    pallet_enums("RuntimeError", |pallet| pallet.errors_in(edition))
+}
+
+/// An enum with a variant for each pallet that has an enum `inner`.
+fn pallet_enums(name: &'static str, inner: impl Fn(&Pallet) -> Option<MetaType>) -> Type {
     let variant = |pallet: &Pallet| {
-        let field = Field::new(None, if_not_empty(inner(pallet)())?, None, Vec::new());
+        let field = Field::new(None, inner(pallet)?, None, Vec::new());
         Some(Variant::new(pallet.name, vec![field], pallet.index, Vec::new()))
     };
 
@@ -203,24 +230,19 @@ pub(super) fn pallet_enums(name: &'static str, inner: fn(&Pallet) -> fn() -> Met
 }
 
 /// The variants of an enum type; none for other types.
-fn variants(kind: MetaType) -> Vec<Variant> {
-    match kind.type_info().type_def {
+pub(super) fn variants(kind: Type) -> Vec<Variant> {
+    match kind.type_def {
         TypeDef::Variant(all) => all.variants,
         _ => Vec::new(),
     }
 }
 
-/// An enum, if it has variants.
-fn if_not_empty(kind: MetaType) -> Option<MetaType> {
-    (!variants(kind).is_empty()).then_some(kind)
-}
-
 /// Describes each pallet: its storage, calls, events, constants and errors.
 fn pallets(slot_ms: u64, edition: Edition) -> Vec<PalletMetadata> {
-    let all_calls = variants(meta_type::<calls::RuntimeCall>());
-    let pallet = |&Pallet { index, name, events, errors }: &Pallet| {
+    let all_calls = variants(calls::RuntimeCall::type_info());
+    let pallet = |pallet @ &Pallet { index, name, .. }: &Pallet| {
         let mut entries = storage::entries(name, edition);
-        entries.extend(not_modelled::storage::entries(name));
+        entries.extend(not_modelled::storage::entries(name, edition));
 
         // `RuntimeCall` has one variant for each pallet, whose only field is the enum of that pallet's calls.
         let calls =
@@ -230,9 +252,9 @@ fn pallets(slot_ms: u64, edition: Edition) -> Vec<PalletMetadata> {
             name,
             storage: (!entries.is_empty()).then_some(PalletStorageMetadata { prefix: name, entries }),
             calls: calls.map(|calls| calls.ty.into()),
-            event: if_not_empty(events()).map(Into::into),
+            event: pallet.events_in(edition).map(Into::into),
             constants: constants::of_pallet(name, slot_ms, edition),
-            error: if_not_empty(errors()).map(Into::into),
+            error: pallet.errors_in(edition).map(Into::into),
             index,
             docs: Vec::new(),
         }
@@ -271,18 +293,29 @@ mod tests {
     use super::{Edition, cached, metadata};
     use sha2::{Digest, Sha256};
 
-    #[test]
-    fn a_changed_metadata_has_a_new_spec_version() {
+    /// The start of a hash of these editions, for versions 14 and 15 of the metadata.
+    fn hashes(editions: &[Edition]) -> String {
         let hash = [14, 15].map(|version| {
-            let of = |edition| cached(version, 250, edition).expect("a version that clients ask for");
-            let bytes = [Edition::Short, Edition::OlderStorage, Edition::NewerStorage].map(of).concat();
+            let of = |&edition| cached(version, 250, edition).expect("a version that clients ask for");
+            let bytes = Vec::from_iter(editions.iter().flat_map(of));
             assert!(bytes.starts_with(b"meta"));
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
-        let help = "the metadata has changed: raise SPEC_VERSION by two and add to METADATA_HASHES in \
-                    chain/src/extensions/substrate/extrinsic.rs, and pin the new hash here. If only the \
-                    wording of an error has changed, keep the version";
-        assert_eq!(hash.join(" "), "7aac8d2e6452b7e7 549b2367d9d49d55", "{help}");
+        hash.join(" ")
+    }
+
+    #[test]
+    fn the_metadata_of_425_and_495_never_changes() {
+        let editions = [Edition::Short, Edition::OlderStorage, Edition::NewerStorage];
+        let help = "mark a new row with #[Since(608)], and number a new error from 1200";
+        assert_eq!(hashes(&editions), "7aac8d2e6452b7e7 549b2367d9d49d55", "{help}");
+    }
+
+    #[test]
+    fn a_changed_metadata_has_a_new_spec_version() {
+        let help = "the metadata has changed: pin the new hash here, and follow \"Change the metadata\" in \
+                    docs/contributing/recipes.md";
+        assert_eq!(hashes(&[Edition::Runtime608]), "PINNED", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

@@ -1,12 +1,13 @@
 //! Proxies as the tools of subtensor read them: the storage of the pallet `Proxy`, and the filters.
 
-use crate::{BlockState, storage::types::block_number};
+use crate::{BlockState, metadata::variants, storage::types::block_number};
 use taonet_chain::{
     AccountId, Hash,
     call::{ProxyType, SMALL_TRANSFER},
     extrinsic::{
-        calls::RuntimeCall,
-        scale_info::{Type, TypeDef, TypeInfo, Variant},
+        Edition,
+        calls::{self, RuntimeCall},
+        scale_info::TypeInfo,
         types::BoundedVec,
     },
     ledger::proxies::{self, AnnouncedCall, Deposit, Grant},
@@ -61,19 +62,20 @@ pub(crate) fn announcements(at: &BlockState<'_>, delegate: AccountId) -> WithDep
 }
 
 /// All proxy types.
-pub(crate) fn types() -> Vec<ProxyTypeInfo> {
-    let info = |kind: &ProxyType| ProxyTypeInfo {
+pub(crate) fn types(edition: Edition) -> Vec<ProxyTypeInfo> {
+    let info = |kind: ProxyType| ProxyTypeInfo {
         name: kind.name().into(),
-        index: *kind as u8,
+        index: kind as u8,
         deprecated: kind.is_deprecated(),
     };
-    ProxyType::ALL.iter().map(info).collect()
+    ProxyType::all_in(edition).map(info).collect()
 }
 
 /// The filters of the types with these numbers, or of all types.
 pub(crate) fn filters(state: &dyn StateRead, numbers: Option<&[u8]>) -> Vec<ProxyFilterInfo> {
-    let wanted = ProxyType::ALL.iter().filter(|kind| numbers.is_none_or(|all| all.contains(&(**kind as u8))));
-    let info = |&kind: &ProxyType| ProxyFilterInfo {
+    let wanted = ProxyType::all_in(Edition::of(state))
+        .filter(|kind| numbers.is_none_or(|all| all.contains(&(*kind as u8))));
+    let info = |kind: ProxyType| ProxyFilterInfo {
         proxy_type: kind as u8,
         name: kind.name().into(),
         deprecated: kind.is_deprecated(),
@@ -88,14 +90,15 @@ pub(crate) fn filters(state: &dyn StateRead, numbers: Option<&[u8]>) -> Vec<Prox
 
 /// The calls of the metadata that a type allows.
 fn allowed(state: &dyn StateRead, proxy_type: ProxyType) -> Vec<CallInfo> {
+    let edition = Edition::of(state);
     let mut all = Vec::new();
     for pallet in variants(RuntimeCall::type_info()) {
         if pallet.name == "Utility" && !proxies::may_batch(state, proxy_type) {
             continue;
         }
 
-        let calls = pallet.fields.iter().flat_map(|field| variants(field.ty.type_info()));
-        for call in calls.filter(|call| proxy_type.allows_numbers([pallet.index, call.index])) {
+        let calls = variants(calls::of_pallet(pallet.index, edition)).into_iter();
+        for call in calls.filter(|call| proxy_type.allows_numbers([pallet.index, call.index], edition)) {
             let mut constraint = None;
             if proxy_type == ProxyType::SmallTransfer {
                 let amount =
@@ -121,7 +124,3 @@ fn allowed(state: &dyn StateRead, proxy_type: ProxyType) -> Vec<CallInfo> {
 
 /// The names of the arguments that `SmallTransfer` limits.
 const AMOUNTS: [&str; 2] = ["value", "alpha_amount"];
-
-fn variants(of_enum: Type) -> Vec<Variant> {
-    if let TypeDef::Variant(all) = of_enum.type_def { all.variants } else { Vec::new() }
-}

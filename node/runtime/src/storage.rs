@@ -10,7 +10,7 @@
 //! 4. Keys are listed in the order of their raw bytes, which differs from their order in the state. So to build one
 //!    page of a listing, the node collects and sorts all values of the map key's first part. It looks up the remaining
 //!    parts only for the keys on that page.
-//! 5. Under runtime 495, the items in [`REMOVED`] are not in the metadata, and have no keys and no values.
+//! 5. Since runtime 495, the items in [`REMOVED`] are not in the metadata, and have no keys and no values.
 //!
 //! There are three main entry points. The endpoint calls `value` to read a raw key and `keys` to list keys, and
 //! `metadata.rs` calls `entries`. `raw_key` goes the other way: a fork uses it to build the keys that it requests
@@ -39,6 +39,7 @@ use taonet_chain::extrinsic::{
     codec::{Decode, DecodeAll, Encode},
     scale_info::{MetaType, TypeDef, TypeInfo, meta_type},
 };
+use taonet_chain::params::availability::Availability;
 
 /// The length of a raw key's prefix, which consists of the hashes of the pallet and of the item.
 const PREFIX_BYTES: usize = 32;
@@ -52,11 +53,21 @@ const REMOVED: [(&str, &str); 5] = [
     ("SubtensorModule", "NumRootClaim"),
 ];
 
-/// All items, indexed by the first [`PREFIX_BYTES`] bytes of their raw keys.
-static ITEMS: LazyLock<BTreeMap<Vec<u8>, Item>> = LazyLock::new(|| {
-    let prefix = |item: &Item| raw_prefix(item.pallet, item.entry.name);
-    items::all().into_iter().map(|item| (prefix(&item), item)).collect()
+/// All items, indexed by the first [`PREFIX_BYTES`] bytes of their raw keys. No edition has two under one key.
+static ITEMS: LazyLock<BTreeMap<Vec<u8>, Vec<Item>>> = LazyLock::new(|| {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for item in items::all() {
+        all.entry(raw_prefix(item.pallet, item.entry.name)).or_default().push(item);
+    }
+    all
 });
+
+/// The items of an edition, each with the first bytes of its raw keys.
+fn items_in(edition: Edition) -> impl Iterator<Item = (&'static Vec<u8>, &'static Item)> {
+    ITEMS
+        .iter()
+        .filter_map(move |(prefix, items)| Some((prefix, items.iter().find(|item| item.is_in(edition))?)))
+}
 
 /// The first bytes of an item's raw keys.
 pub(super) fn raw_prefix(pallet: &str, name: &str) -> Vec<u8> {
@@ -66,7 +77,7 @@ pub(super) fn raw_prefix(pallet: &str, name: &str) -> Vec<u8> {
 /// The raw key of a value. `parts` are the encoded parts of the key, without their hashes.
 pub(super) fn raw_key(pallet: &str, name: &str, mut parts: &[u8]) -> Vec<u8> {
     let mut raw = raw_prefix(pallet, name);
-    let item = ITEMS.get(&raw);
+    let item = ITEMS.get(&raw).and_then(|items| items.last());
     debug_assert!(item.is_some(), "{pallet}.{name} is not declared");
 
     for part in item.into_iter().flat_map(|item| &item.parts) {
@@ -83,6 +94,7 @@ type Reader = dyn Fn(&BlockState<'_>, &[u8]) -> Option<Vec<u8>> + Send + Sync;
 
 /// A storage item.
 struct Item {
+    availability: Availability,
     pallet: &'static str,
     entry: StorageEntryMetadata,
     /// The parts of its keys; none for a single value.
@@ -120,11 +132,14 @@ impl Item {
     ) -> Item {
         let parts: Vec<Part> = parts.iter().map(|part| part()).collect();
         let hashers = parts.iter().map(|part| part.hasher.clone()).collect();
-        Item { pallet, entry: entry(name, hashers, key_type, value_type, default), parts, read }
+        let entry = entry(name, hashers, key_type, value_type, default);
+        Item { availability: Availability::Always, pallet, entry, parts, read }
     }
 
     fn is_in(&self, edition: Edition) -> bool {
-        edition != Edition::NewerStorage || !REMOVED.contains(&(self.pallet, self.entry.name))
+        let is_removed =
+            edition >= Edition::NewerStorage && REMOVED.contains(&(self.pallet, self.entry.name));
+        edition.has(self.availability) && !is_removed
     }
 }
 
@@ -209,14 +224,14 @@ impl Part {
 
 /// The items of a pallet for the metadata.
 pub(super) fn entries(pallet: &str, edition: Edition) -> Vec<StorageEntryMetadata> {
-    let own = ITEMS.values().filter(|item| item.pallet == pallet && item.is_in(edition));
-    own.map(|item| item.entry.clone()).collect()
+    let own = items_in(edition).filter(|(_, item)| item.pallet == pallet);
+    own.map(|(_, item)| item.entry.clone()).collect()
 }
 
 /// The encoded value of a raw key; `None` if there is none.
 pub(super) fn value(at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>> {
     let (prefix, mut rest) = key.split_at_checked(PREFIX_BYTES)?;
-    let item = ITEMS.get(prefix).filter(|item| item.is_in(Edition::of(at.state)))?;
+    let item = ITEMS.get(prefix)?.iter().find(|item| item.is_in(Edition::of(at.state)))?;
     let parts: Vec<Vec<u8>> = item.parts.iter().map(|part| part.read(&mut rest)).collect::<Option<_>>()?;
     if rest.is_empty() { (item.read)(at, &parts.concat()) } else { None }
 }
@@ -233,8 +248,7 @@ pub(super) fn earlier_block(at: &BlockState<'_>, key: &[u8]) -> Option<u64> {
 /// The first `limit` raw keys that begin with `prefix` and are above `after`, ascending.
 pub(super) fn keys(at: &BlockState<'_>, prefix: &[u8], after: Option<&[u8]>, limit: usize) -> Vec<Vec<u8>> {
     let mut page = Page { at, prefix, after: after.unwrap_or_default(), limit, found: Vec::new() };
-    let edition = Edition::of(at.state);
-    for (raw, item) in ITEMS.iter().filter(|(_, item)| item.is_in(edition)) {
+    for (raw, item) in items_in(Edition::of(at.state)) {
         page.add(item, raw, &[], &item.parts);
     }
     page.found
@@ -290,7 +304,7 @@ impl Page<'_> {
 
 #[cfg(test)]
 mod tests {
-    use super::{ITEMS, keys, value};
+    use super::{Edition, items_in, keys, value};
     use crate::BlockState;
     use taonet_chain::{
         AccountId, AxonInfo, Body, Call, DevOptions, Genesis, Hash, Keypair, Transaction,
@@ -398,8 +412,7 @@ mod tests {
 
     /// The raw key of an item with the given parts.
     fn raw_key(pallet: &str, name: &str, parts: &[Vec<u8>]) -> Vec<u8> {
-        let (prefix, item) = ITEMS
-            .iter()
+        let (prefix, item) = items_in(Edition::Short)
             .find(|(_, item)| (item.pallet, item.entry.name) == (pallet, name))
             .unwrap_or_else(|| panic!("{pallet}.{name} is not declared"));
         let parts = item.parts.iter().zip(parts).map(|(part, plain)| part.hashed(plain));
@@ -445,7 +458,7 @@ mod tests {
     #[test]
     fn every_item_answers_for_a_key_without_a_value() {
         with_state(|at| {
-            for (prefix, item) in ITEMS.iter() {
+            for (prefix, item) in items_in(Edition::Short) {
                 let parts = item.parts.iter().flat_map(|part| part.hashed(&vec![0xFF; part.bytes.max(1)]));
                 let key: Vec<u8> = prefix.iter().copied().chain(parts).collect();
                 let is_listed = keys(at, &key, None, 1) == [key.clone()];

@@ -37,26 +37,32 @@ use crate::{
     crypto::{AccountId, Hash, Signature},
     ledger::{accounts, added_params},
     old_rules,
+    params::availability::Availability,
     state::StateRead,
 };
 use blake2::{Blake2b, Digest, digest::consts::U32};
 use borsh::{BorshDeserialize, BorshSerialize};
-use calls::RuntimeCall;
-use parity_scale_codec::{Compact, Decode, DecodeLimit, Encode};
+use parity_scale_codec::{Compact, Decode, Encode};
 use types::MultiSignature;
 
 // As in Substrate's `sp-runtime`, other crates get the SCALE libraries from here. So all crates use the same versions.
 pub use parity_scale_codec as codec;
 pub use scale_info;
 
-/// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
-/// version, so the version must change whenever the metadata changes, except in the wording of errors, which no
-/// encoding or digest depends on. Each [`Edition`] derives a number of its own from this one, which therefore rises by
-/// two.
+/// The version of the metadata of runtimes 425 and 495, which no longer changes. Each of their [`Edition`]s derives a
+/// number of its own from it.
 pub const SPEC_VERSION: u32 = 13;
 
-/// The versions of the metadata that has `CheckMetadataHash`.
+/// Those versions of their metadata that have `CheckMetadataHash`.
 const PUBLIC_VERSIONS: std::ops::Range<u32> = 100..200;
+
+/// The version of the metadata of runtime 608: the runtime's number times 1,000, plus a count of taonet's editions.
+/// Tools cache the metadata by its version, so the count must rise whenever a release changes the metadata, except in
+/// the wording of errors, which no encoding or digest depends on.
+const SPEC_VERSION_OF_608: u32 = 608_001;
+
+/// All versions of the metadata of runtime 608.
+const VERSIONS_OF_608: std::ops::Range<u32> = 608_000..609_000;
 
 /// The digest (Polkadot's RFC 78) of each version of the metadata, for the token TAO with 9 decimals. The row of a
 /// release never changes, because stored signatures cover it. `testnet/tests/sdk/test_extrinsics_11.py` computes a
@@ -118,6 +124,8 @@ pub enum Edition {
     OlderStorage,
     /// Without the storage that mainnet has removed, and with mainnet's types for an account's balances.
     NewerStorage,
+    /// Like `NewerStorage`, with the rows of runtime 608.
+    Runtime608,
 }
 
 impl Edition {
@@ -125,16 +133,40 @@ impl Edition {
     pub fn of(state: &dyn StateRead) -> Edition {
         match Form::of(state) {
             Form::Short => Edition::Short,
+            Form::Public if !old_rules::extrinsics::has_old_interface(state) => Edition::Runtime608,
             Form::Public if added_params::runtime(state).newer_storage => Edition::NewerStorage,
             Form::Public => Edition::OlderStorage,
         }
+    }
+
+    /// An edition with the same calls as the network's. Unlike `of`, it costs a contract no gas under an old revision.
+    pub(crate) fn of_calls(state: &dyn StateRead) -> Edition {
+        if old_rules::extrinsics::has_old_interface(state) {
+            Edition::NewerStorage
+        } else {
+            Edition::Runtime608
+        }
+    }
+
+    /// Whether it has a row of the tables from which the metadata is made.
+    pub const fn has(self, row: Availability) -> bool {
+        row.includes(match self {
+            Edition::Short | Edition::OlderStorage => 425,
+            Edition::NewerStorage => 495,
+            Edition::Runtime608 => 608,
+        })
+    }
+
+    /// Those of the rows that it has.
+    pub fn select<T: Copy>(self, rows: &[(Availability, T)]) -> Vec<T> {
+        rows.iter().filter(|(availability, _)| self.has(*availability)).map(|(_, row)| *row).collect()
     }
 
     /// The form of extrinsics that it describes.
     pub const fn form(self) -> Form {
         match self {
             Edition::Short => Form::Short,
-            Edition::OlderStorage | Edition::NewerStorage => Form::Public,
+            Edition::OlderStorage | Edition::NewerStorage | Edition::Runtime608 => Form::Public,
         }
     }
 
@@ -144,6 +176,7 @@ impl Edition {
             Edition::Short => SPEC_VERSION,
             Edition::OlderStorage => PUBLIC_VERSIONS.start + SPEC_VERSION,
             Edition::NewerStorage => PUBLIC_VERSIONS.start + SPEC_VERSION + 1,
+            Edition::Runtime608 => SPEC_VERSION_OF_608,
         }
     }
 }
@@ -247,10 +280,10 @@ impl<'a> Parts<'a> {
         Ok(Parts { signer, signature, era, nonce: nonce.0, tip: tip.0, checks_metadata, extensions, call })
     }
 
-    pub(crate) fn decode_call(&self) -> Result<Call, DecodeError> {
-        RuntimeCall::decode_all_with_depth_limit(MAX_DEPTH, &mut &*self.call)
-            .map_err(|_| DecodeError::UndecodableCall)?
-            .0
+    pub(crate) fn decode_call(&self, edition: Edition) -> Result<Call, DecodeError> {
+        let mut unread = self.call;
+        let call = calls::first_call(&mut unread, MAX_DEPTH, edition)?;
+        if unread.is_empty() { Ok(call) } else { Err(DecodeError::UndecodableCall) }
     }
 }
 
@@ -264,9 +297,18 @@ pub fn era(bytes: &[u8]) -> Result<Option<Era>, DecodeError> {
 }
 
 impl Extrinsic {
+    /// An edition with the same form and the same calls as the metadata that the signer read.
+    pub(crate) fn edition(&self) -> Edition {
+        match self.spec_version {
+            version if VERSIONS_OF_608.contains(&version) => Edition::Runtime608,
+            version if PUBLIC_VERSIONS.contains(&version) => Edition::NewerStorage,
+            _ => Edition::Short,
+        }
+    }
+
     /// The form in the metadata that the signer read.
     pub(crate) fn form(&self) -> Form {
-        if PUBLIC_VERSIONS.contains(&self.spec_version) { Form::Public } else { Form::Short }
+        self.edition().form()
     }
 
     pub(crate) fn parts(&self) -> Result<Parts<'_>, DecodeError> {
@@ -339,7 +381,10 @@ pub fn blake2_256(bytes: &[u8]) -> Hash {
 #[cfg(test)]
 mod tests {
     use super::{
-        Era, Extrinsic, MAX_ERA, MAX_TRANSACTION_BYTES, SPEC_VERSION, TRANSACTION_VERSION, era,
+        Edition, Era, Extrinsic, MAX_DEPTH, MAX_ERA, MAX_TRANSACTION_BYTES, SPEC_VERSION,
+        TRANSACTION_VERSION,
+        calls::first_call,
+        era,
         types::{MultiAddress, MultiSignature},
     };
     use crate::{
@@ -356,7 +401,7 @@ mod tests {
         testing::{account, chain, key},
     };
     use blake2::{Blake2b, Digest, digest::consts::U32};
-    use parity_scale_codec::{Compact, Decode, Encode};
+    use parity_scale_codec::{Compact, Encode};
     use taonet_subnets::amount::Tao;
 
     /// Each line has an extrinsic, the genesis hash, and the hash of the block of birth. SDK 10.5 signed these
@@ -370,11 +415,13 @@ mod tests {
 
     #[test]
     fn every_call_is_in_the_table_of_the_sdk_or_only_native() {
-        let translated = (0..=u16::MAX).filter_map(|number| {
-            let bytes = [&number.to_be_bytes()[..], &[0; 256]].concat();
-            Some(super::RuntimeCall::decode(&mut &bytes[..]).ok()?.0.ok()?.name())
-        });
-        let translated = Vec::from_iter(translated);
+        let translated = |edition| {
+            (0..=u16::MAX).filter_map(move |number| {
+                let bytes = [&number.to_be_bytes()[..], &[0; 256]].concat();
+                Some(first_call(&mut &bytes[..], MAX_DEPTH, edition).ok()?.name())
+            })
+        };
+        let translated = Vec::from_iter(translated(Edition::Short).chain(translated(Edition::Runtime608)));
         let others =
             Call::one_of_each().filter(|call| !call.is_development() && !translated.contains(&call.name()));
         let others = Vec::from_iter(others.map(|call| call.name())).join(" ");

@@ -5,6 +5,7 @@
 //! 2. The exceptions are the slots, the mechanisms and the consensus of a subnet, on which its other state depends.
 //!    These are set as by `dev_set_param`. A split must be one that its owner could set, whatever root earns.
 
+use super::extrinsic::Edition;
 use super::extrinsic::calls::stored::{Write, writes};
 use crate::{
     calls::{
@@ -24,7 +25,7 @@ pub(crate) fn set_storage(
     dispatch: impl Fn(&mut Overlay<'_>, &Call) -> CallResult,
 ) -> CallResult {
     let mut events = Vec::new();
-    for write in writes(items).map_err(|_| CallError::InvalidValue)? {
+    for write in writes(items, Edition::of_calls(state)).map_err(|_| CallError::InvalidValue)? {
         let result = match write {
             Write::Param(netuid, setting) => write_param(state, block, netuid, setting),
             Write::Split(netuid, parts) => write_split(state, netuid, parts),

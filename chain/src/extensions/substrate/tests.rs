@@ -1,5 +1,6 @@
 //! Tests of the rules that hold only for extrinsics.
 
+mod editions;
 mod free_failures;
 mod origins;
 mod shown;

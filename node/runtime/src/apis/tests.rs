@@ -124,16 +124,17 @@ fn read(types: &PortableRegistry, ty: u32, input: &mut &[u8]) {
 fn every_method_answers_in_the_type_that_the_metadata_names() {
     let chain = chain();
     let mut registry = Registry::new();
-    let methods: Vec<(String, RuntimeApiMethodMetadata, u32)> = runtime_apis()
-        .into_iter()
-        .flat_map(|api| {
-            api.methods.into_iter().map(move |method| (format!("{}_{}", api.name, method.name), method))
-        })
-        .map(|(name, method)| {
-            let output = registry.register_type(&method.output).id;
-            (name, method, output)
-        })
-        .collect();
+    let methods: Vec<(String, RuntimeApiMethodMetadata, u32)> =
+        runtime_apis(taonet_chain::extrinsic::Edition::Short)
+            .into_iter()
+            .flat_map(|api| {
+                api.methods.into_iter().map(move |method| (format!("{}_{}", api.name, method.name), method))
+            })
+            .map(|(name, method)| {
+                let output = registry.register_type(&method.output).id;
+                (name, method, output)
+            })
+            .collect();
     let types = PortableRegistry::from(registry);
     assert!(methods.len() > 40);
     with_state(&chain, |at| {
@@ -239,7 +240,7 @@ fn wrong_requests_are_errors_that_say_what_to_do() {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
             (seed >> 33) as usize
         };
-        for api in runtime_apis() {
+        for api in runtime_apis(taonet_chain::extrinsic::Edition::Short) {
             for method in &api.methods {
                 let name = format!("{}_{}", api.name, method.name);
                 for _ in 0..50 {

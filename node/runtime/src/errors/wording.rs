@@ -7,7 +7,7 @@
 //! this.
 
 use std::{collections::BTreeMap, sync::LazyLock};
-use taonet_chain::{CallError, stricter};
+use taonet_chain::{CallError, extrinsic::Edition, stricter};
 
 /// The official SDK's tests compare the texts of the pallet `Proxy` word for word.
 const FIXED_TEXTS: &[(&str, &str)] = &[
@@ -42,13 +42,16 @@ const HEADINGS: &[(&str, &str)] = &[
 ];
 
 /// The lines for the error with this name; none if this network never returns it.
-pub(super) fn docs(name: &str) -> Vec<&'static str> {
-    static LINES: LazyLock<BTreeMap<&str, Vec<String>>> =
-        LazyLock::new(|| CallError::ALL.iter().map(|&error| (error.name(), lines(error))).collect());
+pub(super) fn docs(name: &str, edition: Edition) -> Vec<&'static str> {
+    static LINES: LazyLock<BTreeMap<&str, (CallError, Vec<String>)>> =
+        LazyLock::new(|| CallError::ALL.iter().map(|&error| (error.name(), (error, lines(error)))).collect());
 
     match find(FIXED_TEXTS, name) {
         Some(text) => vec![text],
-        None => LINES.get(name).into_iter().flatten().map(String::as_str).collect(),
+        None => {
+            let known = LINES.get(name).filter(|(error, _)| edition.has(error.availability()));
+            known.into_iter().flat_map(|(_, lines)| lines).map(String::as_str).collect()
+        }
     }
 }
 

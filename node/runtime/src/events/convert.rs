@@ -8,15 +8,38 @@ use super::{
     table::SubtensorEvent,
     types::{Log, RevealFailure, SafeModeExit},
 };
-use crate::storage::types::block_number;
-use taonet_chain::{Event, drand, extrinsic::types::public::H160, ledger::epochs::Mechanism};
+use crate::{errors, storage::types::block_number};
+use taonet_chain::{
+    CallError, Event, drand,
+    extrinsic::{Edition, types::public::H160},
+    ledger::epochs::Mechanism,
+};
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// The event in subtensor's form; `None` if subtensor has no such event.
-pub(super) fn to_subtensor(event: &Event) -> Option<SubtensorEvent> {
+pub(super) fn to_subtensor(event: &Event, edition: Edition) -> Option<SubtensorEvent> {
     // Each converter knows one group of events, and returns `None` for the rest.
     let converters = [of_calls, of_proxies, of_stake, of_subnets, unchanged];
-    converters.iter().find_map(|convert| convert(event.clone()))
+    with_errors(event, edition).or_else(|| converters.iter().find_map(|convert| convert(event.clone())))
+}
+
+/// Converts the events that hold an error, whose number depends on the edition.
+fn with_errors(event: &Event, edition: Edition) -> Option<SubtensorEvent> {
+    let public = |error| errors::to_subtensor(error, edition);
+    let result = |error: Option<CallError>| error.map(public).map_or(Ok(()), Err);
+
+    Some(match *event {
+        Event::BatchInterrupted { index, error } => {
+            SubtensorEvent::BatchInterrupted { index, error: public(error) }
+        }
+        Event::ItemFailed { error, .. } => SubtensorEvent::ItemFailed { error: public(error) },
+        Event::Sudid { error } => SubtensorEvent::Sudid { sudo_result: result(error) },
+        Event::ProxyExecuted { error, .. } => SubtensorEvent::ProxyExecuted { result: result(error) },
+        Event::BatchWeightItemFailed { netuid, error } => {
+            SubtensorEvent::BatchWeightItemFailed(netuid, public(error))
+        }
+        _ => return None,
+    })
 }
 
 /// Events name a mechanism by the index under which its weights are stored.
@@ -26,16 +49,9 @@ fn index(netuid: u16, number: u8) -> u16 {
 
 fn of_calls(event: Event) -> Option<SubtensorEvent> {
     Some(match event {
-        Event::BatchInterrupted { index, error } => {
-            SubtensorEvent::BatchInterrupted { index, error: error.into() }
-        }
-        Event::ItemFailed { error, .. } => SubtensorEvent::ItemFailed { error: error.into() },
         Event::ItemCompleted => SubtensorEvent::ItemCompleted(),
         Event::BatchCompleted => SubtensorEvent::BatchCompleted(),
         Event::BatchCompletedWithErrors => SubtensorEvent::BatchCompletedWithErrors(),
-        Event::Sudid { error } => {
-            SubtensorEvent::Sudid { sudo_result: error.map_or(Ok(()), |error| Err(error.into())) }
-        }
         Event::GovernanceChanged { from, to } => SubtensorEvent::KeyChanged { old: Some(from), new: to },
         // taonet's `until` is the first block without safe mode, and subtensor's is the last block with it.
         Event::SafeModeEntered { until, .. } => {
@@ -59,9 +75,6 @@ fn of_calls(event: Event) -> Option<SubtensorEvent> {
 
 fn of_proxies(event: Event) -> Option<SubtensorEvent> {
     Some(match event {
-        Event::ProxyExecuted { error, .. } => {
-            SubtensorEvent::ProxyExecuted { result: error.map_or(Ok(()), |error| Err(error.into())) }
-        }
         Event::PureCreated { pure, who, proxy_type, disambiguation_index, .. } => {
             SubtensorEvent::PureCreated { pure, who, proxy_type, disambiguation_index }
         }
@@ -119,9 +132,6 @@ fn of_subnets(event: Event) -> Option<SubtensorEvent> {
         Event::IncentiveAlphaEmittedToMiners { netuid, amounts } => {
             let emissions = amounts.iter().map(|amount| amount.units()).collect();
             SubtensorEvent::IncentiveAlphaEmittedToMiners { netuid, emissions }
-        }
-        Event::BatchWeightItemFailed { netuid, error } => {
-            SubtensorEvent::BatchWeightItemFailed(netuid, error.into())
         }
         Event::BatchWeightsCompleted { netuids, hotkey } => {
             SubtensorEvent::BatchWeightsCompleted(netuids.into_iter().map(Into::into).collect(), hotkey)
@@ -197,6 +207,7 @@ fn unchanged(event: Event) -> Option<SubtensorEvent> {
 
         Transfer { from, to, amount }
         BalanceSet { who, free }
+        Remarked { sender, hash }
         AddStakeBurn { netuid, hotkey, amount, alpha }
         AutoStakeAdded { netuid, destination, hotkey, owner, incentive }
         StakeLocked { coldkey, hotkey, netuid, amount }

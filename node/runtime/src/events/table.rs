@@ -5,30 +5,33 @@
 //! parameter, and `of_setting` encodes them.
 //!
 //! Within a pallet, a number must be unique across both tables and `not_modelled/events.rs`, which has the events
-//! that are never emitted. All three go into the metadata, so a change needs a new `SPEC_VERSION`. `SubtensorEvent`
+//! that are never emitted. All three go into the metadata, so a change needs a new spec version. `SubtensorEvent`
 //! can have at most 256 variants, because `bytes` reads the position of a variant from one byte.
 
 use super::types::{DispatchError, DispatchEventInfo, ExitReason, Log, RevealFailure, SafeModeExit};
 use crate::params::PublicType;
 use std::sync::LazyLock;
 use taonet_chain::{
-    AccountId, Hash, ProxyType,
+    AccountId, Hash, ProxyType, availability,
     extrinsic::{
+        Edition,
         codec::{self, Compact, Encode},
         scale_info::meta_type,
         types::{FieldInfo, RootClaimTypeEnum, public::H160},
     },
     field_infos,
-    params::{Param, ParamId, Scope, Setting},
+    params::{Param, ParamId, Scope, Setting, availability::Availability},
 };
 
-/// The number of a pallet, and one of its events: number, name and fields.
-pub(crate) type Row = (u8, (u8, &'static str, &'static [FieldInfo]));
+/// The number of a pallet, the runtimes that have one of its events, and that event: number, name and fields.
+pub(crate) type Row = (u8, Availability, (u8, &'static str, &'static [FieldInfo]));
 
 /// Generates the enum of all events and the table `EVENTS` from entries `number Name fields;`, grouped by pallet. If
 /// two pallets have an event of the same name, the second needs another name here; its real name follows `as`.
 macro_rules! events {
-    ($($index:literal $pallet:ident { $($number:literal $name:ident $fields:tt $(as $public:literal)?;)* })*) => {
+    ($($index:literal $pallet:ident {
+        $($(#[$bound:ident($runtime:literal)])? $number:literal $name:ident $fields:tt $(as $public:literal)?;)*
+    })*) => {
         /// An event in subtensor's form.
         #[derive(Encode)]
         #[codec(crate = codec)]
@@ -37,18 +40,21 @@ macro_rules! events {
         }
 
         /// The variants of [`SubtensorEvent`], in their order.
-        pub(super) const EVENTS: &[Row] =
-            &[$($(($index, ($number, [$($public,)? stringify!($name)][0], field_infos!($fields))),)*)*];
+        pub(super) const EVENTS: &[Row] = &[$($((
+            $index,
+            availability!($($bound $runtime)?),
+            ($number, [$($public,)? stringify!($name)][0], field_infos!($fields)),
+        ),)*)*];
     };
 }
 
 impl SubtensorEvent {
-    /// The numbers of the pallet and of the event, followed by the fields.
-    pub(super) fn bytes(&self) -> Vec<u8> {
+    /// The numbers of the pallet and of the event, followed by the fields; `None` if the edition lacks the event.
+    pub(super) fn bytes(&self, edition: Edition) -> Option<Vec<u8>> {
         // The derived encoding starts with the position of the variant, which is also its position in `EVENTS`.
         let encoded = self.encode();
-        let (pallet, (number, ..)) = EVENTS[usize::from(encoded[0])];
-        [&[pallet, number], &encoded[1..]].concat()
+        let (pallet, availability, (number, ..)) = EVENTS[usize::from(encoded[0])];
+        edition.has(availability).then(|| [&[pallet, number], &encoded[1..]].concat())
     }
 }
 
@@ -58,6 +64,7 @@ events! {
         1 ExtrinsicFailed { dispatch_error: DispatchError, dispatch_info: DispatchEventInfo };
         3 NewAccount { account: AccountId };
         4 KilledAccount { account: AccountId };
+        #[Since(608)] 5 Remarked { sender: AccountId, hash: Hash };
     }
     5 Balances {
         0 Endowed { account: AccountId, free_balance: u64 };
@@ -149,7 +156,7 @@ events! {
         148 BasketAlphaWrittenOff { hotkey: AccountId, netuid: u16, alpha: u64 };
         // Subtensor's number for this event is not known.
         250 NullUidsPruningProgress { netuid: u16, target: u16, remaining: u16, removed: u16, cleared_commits: u32 };
-        255 RootClaimTypeSet { coldkey: AccountId, root_claim_type: RootClaimTypeEnum };
+        #[Before(608)] 255 RootClaimTypeSet { coldkey: AccountId, root_claim_type: RootClaimTypeEnum };
     }
     11 Utility {
         0 BatchInterrupted { index: u32, error: DispatchError };
@@ -195,6 +202,7 @@ events! {
 /// An event that reports a new value of a parameter.
 pub(crate) struct OfParameter {
     param: &'static Param,
+    availability: Availability,
     pallet: u8,
     number: u8,
     name: String,
@@ -203,7 +211,7 @@ pub(crate) struct OfParameter {
 
 impl OfParameter {
     pub(super) fn row(&'static self) -> Row {
-        (self.pallet, (self.number, &self.name, &self.fields))
+        (self.pallet, self.availability, (self.number, &self.name, &self.fields))
     }
 }
 
@@ -212,18 +220,20 @@ impl OfParameter {
 /// event's name, which a second event of the same parameter needs.
 macro_rules! parameters {
     ($($index:literal $pallet:ident {
-        $($number:literal $param:ident $({ $value:ident })? $(as $name:literal)?;)*
+        $($(#[$bound:ident($runtime:literal)])? $number:literal $param:ident $({ $value:ident })?
+            $(as $name:literal)?;)*
     })*) => {
         /// The events that report a new value of a parameter. Their fields are the netuid, if any, and the value.
         pub(crate) static OF_PARAMETERS: LazyLock<Vec<OfParameter>> = LazyLock::new(|| {
             let rows = [$($(
                 // `[Some(name), None][0]` is the name if the row has one. Otherwise the array has only `None`.
-                (ParamId::$param, $index, $number, [$(Some($name),)? None][0], stringify!($($value)?)),
+                (ParamId::$param, $index, $number, [$(Some($name),)? None][0], stringify!($($value)?),
+                    [$(availability!($bound $runtime),)? ParamId::$param.availability()][0]),
             )*)*];
-            let event = |(id, pallet, number, name, value): (_, _, _, Option<&str>, _)| {
+            let event = |(id, pallet, number, name, value, availability): (_, _, _, Option<&str>, _, _)| {
                 let param = Param::by_id(id)?;
                 let name = name.map_or_else(|| param.event_name(), str::to_owned);
-                Some(OfParameter { param, pallet, number, name, fields: fields(param, value) })
+                Some(OfParameter { param, availability, pallet, number, name, fields: fields(param, value) })
             };
             rows.into_iter().filter_map(event).collect()
         });
@@ -241,8 +251,14 @@ fn fields(param: &Param, value: &'static str) -> Vec<FieldInfo> {
 }
 
 /// The encoded events that report a setting. Subtensor has none for some parameters, and two for one.
-pub(super) fn of_setting(netuid: Option<u16>, setting: Setting) -> impl Iterator<Item = Vec<u8>> {
-    let events = OF_PARAMETERS.iter().filter(move |event| event.param.id == setting.param);
+pub(super) fn of_setting(
+    netuid: Option<u16>,
+    setting: Setting,
+    edition: Edition,
+) -> impl Iterator<Item = Vec<u8>> {
+    let events = OF_PARAMETERS
+        .iter()
+        .filter(move |event| event.param.id == setting.param && edition.has(event.availability));
     events.map(move |&OfParameter { param, pallet, number, .. }| {
         let netuid = netuid.as_ref().map(u16::encode).unwrap_or_default();
         [vec![pallet, number], netuid, PublicType::of(param).encode(setting.value)].concat()

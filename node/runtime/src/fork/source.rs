@@ -124,7 +124,9 @@ impl Source {
 
     /// Whether the source is a network of taonet.
     pub(super) fn is_taonet(&self) -> bool {
-        self.spec_version < Runtime::FIRST.number.into() && self.schema.has("Taonet.Governance")
+        // taonet's versions are below all of subtensor's that can be forked, or are a runtime's number times 1,000.
+        let is_of_subtensor = (Runtime::FIRST.number.into()..608_000).contains(&self.spec_version);
+        !is_of_subtensor && self.schema.has("Taonet.Governance")
     }
 
     /// Subtensor's number for the source's runtime; `None` if it is not known yet.

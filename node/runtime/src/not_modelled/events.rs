@@ -1,13 +1,13 @@
 //! The events of subtensor that this network never emits.
 //!
 //! `events::of_pallet` adds them to the metadata, beside the emitted events of `events/table.rs`. An event that
-//! starts being emitted moves to that table with its number. A change here changes the metadata, and so needs a new
-//! `SPEC_VERSION`.
+//! starts being emitted gets a row there too, for the newest runtime. A change here changes the metadata, and so needs
+//! a new spec version.
 
 use super::types::{BalanceStatus, DepositKind, LinkedAsset, OrderSide, Origin};
 use crate::events::{table::Row, types::DispatchError};
 use taonet_chain::{
-    AccountId, Hash,
+    AccountId, Hash, availability,
     extrinsic::types::{
         FixedU128, SubnetIdentityV3,
         public::{GrandpaPublic, H160, OrderType, PrecompileEnum, Timepoint, U256},
@@ -17,15 +17,19 @@ use taonet_chain::{
 
 /// Generates `EVENTS` from entries `number Name fields;`, grouped by pallet. They appear only in the metadata.
 macro_rules! events {
-    ($($index:literal $pallet:ident { $($number:literal $name:ident $fields:tt;)* })*) => {
-        pub(crate) const EVENTS: &[Row] = &[$($(($index, ($number, stringify!($name), field_infos!($fields))),)*)*];
+    ($($index:literal $pallet:ident {
+        $($(#[$bound:ident($runtime:literal)])? $number:literal $name:ident $fields:tt;)*
+    })*) => {
+        pub(crate) const EVENTS: &[Row] = &[$($(
+            ($index, availability!($($bound $runtime)?), ($number, stringify!($name), field_infos!($fields))),
+        )*)*];
     };
 }
 
 events! {
     0 System {
         2 CodeUpdated();
-        5 Remarked { sender: AccountId, hash: Hash };
+        #[Before(608)] 5 Remarked { sender: AccountId, hash: Hash };
         6 UpgradeAuthorized { code_hash: Hash, check_version: bool };
         7 RejectedInvalidAuthorizedUpgrade { code_hash: Hash, error: DispatchError };
     }

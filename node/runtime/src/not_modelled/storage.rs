@@ -16,8 +16,9 @@ use frame_metadata::v15::{
     StorageHasher::{self, Blake2_128Concat as B, Identity as I, Twox64Concat as T},
 };
 use taonet_chain::{
-    AccountId, Hash,
+    AccountId, Hash, availability,
     extrinsic::{
+        Edition,
         codec::Encode,
         scale_info::{MetaType, meta_type},
         types::{
@@ -25,10 +26,12 @@ use taonet_chain::{
             public::{H160, PrecompileEnum},
         },
     },
+    params::availability::Availability,
 };
 
 /// A storage item that never has a value.
 struct Item {
+    availability: Availability,
     pallet: &'static str,
     name: &'static str,
     hashers: &'static [StorageHasher],
@@ -39,8 +42,8 @@ struct Item {
 }
 
 /// The items of a pallet for the metadata.
-pub(crate) fn entries(pallet: &str) -> impl Iterator<Item = StorageEntryMetadata> {
-    ITEMS.iter().filter(move |item| item.pallet == pallet).map(|item| {
+pub(crate) fn entries(pallet: &str, edition: Edition) -> impl Iterator<Item = StorageEntryMetadata> {
+    ITEMS.iter().filter(move |item| item.pallet == pallet && edition.has(item.availability)).map(|item| {
         let entry =
             entry(item.name, item.hashers.to_vec(), (item.key_type)(), (item.value_type)(), (item.default)());
         StorageEntryMetadata { docs: vec![NOT_MODELLED], ..entry }
@@ -50,9 +53,13 @@ pub(crate) fn entries(pallet: &str) -> impl Iterator<Item = StorageEntryMetadata
 macro_rules! items {
     (@default $type:ty) => { || Some(zero(meta_type::<$type>())) };
     (@default $type:ty = $default:expr) => { || Option::<$type>::as_ref(&$default).map(Encode::encode) };
-    ($($pallet:ident { $($name:ident[$($hasher:ident $key:ty),*]: $type:ty $(= $default:expr)?;)* })*) => {
+    ($($pallet:ident {$(
+        $(#[$bound:ident($runtime:literal)])?
+        $name:ident[$($hasher:ident $key:ty),*]: $type:ty $(= $default:expr)?;
+    )*})*) => {
         #[allow(unused_parens)]
         const ITEMS: &[Item] = &[$($(Item {
+            availability: availability!($($bound $runtime)?),
             pallet: stringify!($pallet),
             name: stringify!($name),
             hashers: &[$($hasher),*],

@@ -4,6 +4,7 @@
 //!   (Twox64Concat), and a function that lists the values of that part, given the earlier parts.
 //! - The default is what clients use if there is no value. `None` declares an optional item.
 //! - The reader takes the state of a block and the key, and returns the value, if there is one.
+//! - A mark such as `#[Since(608)]` names the runtimes that have the entry. An item that has changed has two entries.
 //!
 //! For example, `Keys[I netuids, I uids] = Some(NOBODY), |at, (netuid, uid)| ..` is a map from netuid and UID to a
 //! hotkey. Most listers and readers are in `readers.rs`.
@@ -16,7 +17,7 @@
 //!
 //! The types of an item's key and value are not written out: they are inferred from the reader and the default, and
 //! go into the metadata. So a reader that returns another type changes the metadata, which needs a new
-//! `SPEC_VERSION`. The order of the entries does not matter.
+//! spec version. The order of the entries does not matter.
 //!
 //! A lister may return duplicates and keys without a value, because `storage::keys` removes both. But a key that it
 //! leaves out is missing from listings. The names in `keys::` are the chain's own tables, whose keys may have their
@@ -48,7 +49,7 @@ use crate::{
 use frame_metadata::v15::StorageHasher::{Blake2_128Concat as B, Identity as I, Twox64Concat as T};
 use std::collections::BTreeMap;
 use taonet_chain::{
-    AccountId, Hash,
+    AccountId, Hash, availability,
     calls::COMMIT_REVEAL_VERSION,
     contracts::{self, Address},
     extrinsic::{
@@ -110,17 +111,21 @@ fn of_param(param: &'static Param) -> Option<Item> {
         netuid.is_none_or(|netuid| subnets::exists(at.state, netuid)).then(|| public.encode(value))
     };
 
-    Some(Item::encoded(pallet, name, parts, meta_type::<u16>(), value_type, Some(default), Box::new(read)))
+    let item =
+        Item::encoded(pallet, name, parts, meta_type::<u16>(), value_type, Some(default), Box::new(read));
+    Some(Item { availability: param.id.availability(), ..item })
 }
 
 macro_rules! items {
     ($($pallet:ident {
-        $($name:ident[$($hasher:ident $list:expr),*] = $default:expr, $read:expr;)*
+        $($(#[$bound:ident($runtime:literal)])?
+            $name:ident[$($hasher:ident $list:expr),*] = $default:expr, $read:expr;)*
     })*) => {
         // One function for each item compiles faster than a single function that builds all items.
-        const DECLARED: &[fn() -> Item] = &[$($(|| Item::new(
-            stringify!($pallet), stringify!($name), &[$(|| Part::new($hasher, $list)),*], $default, $read
-        )),*),*];
+        const DECLARED: &[fn() -> Item] = &[$($(|| Item {
+            availability: availability!($($bound $runtime)?),
+            ..Item::new(stringify!($pallet), stringify!($name), &[$(|| Part::new($hasher, $list)),*], $default, $read)
+        }),*),*];
     };
 }
 

@@ -25,7 +25,7 @@ use taonet_api::api_error::{ApiError, ErrorName};
 use taonet_chain::{
     AccountId, Extrinsic, Hash, InvalidTransaction, Transaction,
     admit::admit,
-    extrinsic::{self, Edition, Form, blake2_256, codec::Encode},
+    extrinsic::{self, Edition, blake2_256, codec::Encode},
     hooks,
     ledger::{accounts, params::is_corrected},
     params::revisions::Correction,
@@ -289,7 +289,7 @@ impl Endpoint {
 
             Ok(match replacement {
                 Some(replacement) => {
-                    json!({ "usurped": hex_text(&blake2_256(&Form::of(view).show(&replacement)).0) })
+                    json!({ "usurped": hex_text(&blake2_256(&Edition::of(view).show(&replacement)).0) })
                 }
                 None if head >= valid_until || accounts::nonce(view, &signer) > nonce => "invalid".into(),
                 None => "dropped".into(),

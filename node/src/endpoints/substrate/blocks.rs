@@ -22,7 +22,7 @@ use taonet_api::api_error::ApiError;
 use taonet_chain::{
     Block, Code, Hash, Network,
     execute::movements,
-    extrinsic::{Form, header::SubstrateHeader},
+    extrinsic::{Edition, header::SubstrateHeader},
     state::{StateRead, movements::Movement},
 };
 
@@ -85,9 +85,9 @@ pub(super) fn block(view: &View<'_>, context: &Context, height: u64) -> Result<O
     let extrinsics: Vec<String> = match view.block(height)? {
         Some(committed) => {
             // As in Substrate, the first extrinsic of a block sets its time.
-            let form = Form::of(view);
-            let time = form.timestamp(committed.block.header.timestamp_ms);
-            let others = committed.block.transactions.iter().map(|transaction| form.show(transaction));
+            let edition = Edition::of(view);
+            let time = edition.form().timestamp(committed.block.header.timestamp_ms);
+            let others = committed.block.transactions.iter().map(|transaction| edition.show(transaction));
             std::iter::once(time).chain(others).map(|bytes| hex_text(&bytes)).collect()
         }
         None => Vec::new(),

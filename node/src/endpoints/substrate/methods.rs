@@ -21,7 +21,7 @@ use std::sync::Arc;
 use taonet_api::api_error::ApiError;
 use taonet_chain::{
     AccountId,
-    extrinsic::{Form, blake2_256},
+    extrinsic::{Edition, blake2_256},
 };
 use taonet_p2p::Address;
 
@@ -56,8 +56,8 @@ impl Endpoint {
             "author_pendingExtrinsics" => {
                 let waiting = self.pending().await?;
                 let show = move |view: &View<'_>| {
-                    let form = Form::of(view);
-                    Ok(waiting.iter().map(|transaction| hex_text(&form.show(transaction))).collect())
+                    let edition = Edition::of(view);
+                    Ok(waiting.iter().map(|transaction| hex_text(&edition.show(transaction))).collect())
                 };
                 self.read(show).await
             }

@@ -4,7 +4,7 @@ use super::*;
 use crate::{
     DecodeError, ProxyType,
     drand::Due,
-    extrinsic::{SPEC_VERSION, request::Request, types::Data},
+    extrinsic::{Edition, SPEC_VERSION, request::Request, types::Data},
     hooks,
     testing::{change, extrinsic},
 };
@@ -170,6 +170,8 @@ fn a_field_of_more_than_128_bytes_is_encoded_as_big_raw() {
 fn a_request_nests_at_most_8_levels_deep() {
     let sudo = [12u8, 0];
     let transfer = ([5u8, 3, 0], account("//Eve"), Compact(UNIT)).encode();
-    let decodes = |levels| Request::decode(&[sudo.repeat(levels), transfer.clone()].concat(), None).is_some();
+    let decodes = |levels| {
+        Request::decode(&[sudo.repeat(levels), transfer.clone()].concat(), Edition::Short, None).is_some()
+    };
     assert_eq!([8, 9].map(decodes), [true, false]);
 }

@@ -4,7 +4,7 @@ use super::*;
 use crate::{
     call::ProxyType,
     extensions::substrate::origins,
-    extrinsic::{SPEC_VERSION, request::Request},
+    extrinsic::{Edition, SPEC_VERSION, request::Request},
     ledger::subnets::Dissolution,
     testing::{change, extrinsic},
 };
@@ -23,7 +23,8 @@ fn innermost(result: Result<Vec<Event>, CallError>) -> Result<(), CallError> {
 
 /// Executes a call of the public network, without its fee.
 fn request(net: &mut Bare, signer: &str, call: impl Encode) -> Result<(), CallError> {
-    let (request, block) = (Request::decode(&call.encode(), None).expect("a call"), net.block);
+    let (request, block) =
+        (Request::decode(&call.encode(), Edition::Short, None).expect("a call"), net.block);
     innermost(net.change(|state| origins::dispatch(state, &block, &account(signer), 1, &request)))
 }
 

@@ -10,9 +10,11 @@
 //! 3. This table translates `Sudo.sudo` into its inner call, which is all that admission and fees need. Execution reads
 //!    the origins from the extrinsic (`request.rs`).
 //! 4. Mainnet's other calls are in the table of `not_modelled`, and are refused by name.
+//! 5. An extrinsic can make only the calls of the metadata for which it is signed. A row's mark says
+//!    [which runtimes have it](crate::params::availability).
 //!
 //! The names and types in a row go into the metadata as they are written. So even renaming an argument changes the
-//! metadata, and needs a new `SPEC_VERSION` and a new row of `METADATA_HASHES` in `extrinsic.rs`. `native.rs` has the
+//! metadata, and needs a new spec version and a new row of `METADATA_HASHES` in `extrinsic.rs`. `native.rs` has the
 //! reverse translation.
 //!
 //! A row's expression may refuse the call with `?`. A `MultiAddress` and an inner `RuntimeCall` each wrap a `Result`,
@@ -23,10 +25,13 @@ mod arguments;
 pub(super) mod native;
 mod not_modelled;
 mod proxies;
+mod reader;
 pub(crate) mod stored;
 
+use super::Edition;
 use super::types::{
-    BoundedVec, CommitmentInfo, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3, enum_type,
+    BoundedVec, CommitmentInfo, FieldInfo, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3,
+    enum_type,
     public::{
         ConsensusMode, EmissionSlot, EpochConsensus, H160, I64F64, PrecompileEnum, RecycleOrBurnEnum,
         pallet_module,
@@ -34,16 +39,19 @@ use super::types::{
 };
 use crate::{
     DecodeError::{self, NotText, Unavailable},
+    availability,
     call::{
         AxonInfo, BatchMode, Call, Field, Identity, Inner, PrometheusInfo, ProxyType, Reveal, SubnetIdentity,
     },
     crypto::{AccountId, Hash},
     extensions::evm::ethereum::Address,
-    params::ParamId,
+    params::{ParamId, availability::Availability},
 };
 use arguments::{Calls, MultiAddress, Weight};
-use parity_scale_codec::{Compact, Decode, DecodeLimit, Input};
+use parity_scale_codec::Compact;
 use proxies::proxied;
+pub(crate) use reader::first_call;
+use reader::{Reader, read};
 use scale_info::{Type, TypeInfo, meta_type};
 use std::collections::BTreeSet;
 use stored::stored;
@@ -67,25 +75,30 @@ pub struct RuntimeCall(pub(super) Result<Call, DecodeError>);
 /// - `number name { arguments } sets param;` sets a parameter to the last argument. With two arguments, the first is
 ///   the netuid, and with one, the parameter is the network's.
 ///
+/// If two rows have one name, the older has another name here, and its real name follows `as`. `$edition` is the name
+/// by which the expressions refer to the edition of the metadata.
+///
 /// From the rows, the macro generates the decoder `read_call`, and for each pallet a type that describes its calls in
 /// the metadata and has a constant with the two numbers of each call.
 macro_rules! pallets {
     (@call [$($field:ident)*] => $native:expr) => { $native };
     (@call [$value:ident] sets $param:ident) => { of_network(ParamId::$param, $value) };
     (@call [$netuid:ident $value:ident] sets $param:ident) => { of_subnet($netuid, ParamId::$param, $value) };
-    ($(
+    ($edition:ident; $(
         $(#[$doc:meta])* $index:literal $pallet:ident {$(
-            $number:literal $call:ident { $($field:ident: $type:ty),* } $(sets $param:ident)? $(=> $native:expr)?;
+            $(#[$bound:ident($runtime:literal)])? $number:literal $call:ident $(as $public:literal)?
+            { $($field:ident: $type:ty),* } $(sets $param:ident)? $(=> $native:expr)?;
         )*}
     )*) => {
         #[allow(unreachable_code, unused_variables)]
-        fn read_call(input: &mut impl Input) -> Result<Call, DecodeError> {
+        fn read_call(input: &mut Reader<'_>) -> Result<Call, DecodeError> {
+            let $edition = input.edition;
             Ok(match read::<[u8; 2]>(input)? {
-                $($([$index, $number] => {
+                $($([$index, $number] $(if $edition.has(availability!($bound $runtime)))? => {
                     $(let $field: $type = read(input)?;)*
                     pallets!(@call [$($field)*] $(sets $param)? $(=> $native)?)
                 })*)*
-                other => return Err(not_modelled::name(other).map_or(DecodeError::UndecodableCall, Unavailable)),
+                other => return Err(not_modelled::refusal(other, $edition)),
             })
         }
 
@@ -100,6 +113,21 @@ macro_rules! pallets {
             }
         }
 
+        /// The type of the calls that an edition has in the pallet with this number.
+        #[inline]
+        pub fn of_pallet(index: u8, edition: Edition) -> Type {
+            let rows: &[Row<'_>] = match index {
+                $($index => &[$((availability!($($bound $runtime)?), (
+                    $number,
+                    [$($public,)? stringify!($call)][0],
+                    &[$((Some(stringify!($field)), meta_type::<$type>, Some(stringify!($type)))),*],
+                ))),*],)*
+                _ => &[],
+            };
+            let modelled = enum_type(pallet_module(index), "Call", &edition.select(rows));
+            not_modelled::add_to(index, edition, modelled)
+        }
+
         $(
             $(#[$doc])*
             #[allow(missing_docs)]
@@ -110,52 +138,28 @@ macro_rules! pallets {
                 $(const $call: [u8; 2] = [$index, $number];)*
             }
 
+            /// The calls before runtime 608. The metadata of a later runtime replaces this description.
             impl TypeInfo for $pallet {
                 type Identity = Self;
 
                 #[inline]
                 fn type_info() -> Type {
-                    not_modelled::add_to($index, enum_type(pallet_module($index), "Call", &[$((
-                        $number,
-                        stringify!($call),
-                        &[$((Some(stringify!($field)), meta_type::<$type>, Some(stringify!($type)))),*],
-                    )),*]))
+                    of_pallet($index, Edition::Short)
                 }
             }
         )*
     };
 }
 
-impl Decode for RuntimeCall {
-    fn decode<I: Input>(input: &mut I) -> Result<RuntimeCall, parity_scale_codec::Error> {
-        match read_call(input) {
-            Err(DecodeError::UndecodableCall) => Err("invalid call".into()),
-            Err(refusal) => {
-                // The arguments of a refused call may be unread. The rest of the extrinsic no longer matters.
-                while input.read_byte().is_ok() {}
-                Ok(RuntimeCall(Err(refusal)))
-            }
-            call => Ok(RuntimeCall(call)),
-        }
-    }
-}
+/// The runtimes that have a call, and its number, name and arguments.
+type Row<'a> = (Availability, (u8, &'static str, &'a [FieldInfo]));
 
-/// Reads the call with which `input` begins. All readers limit the depth in this way, so `read_call` is compiled once.
-fn first_call(input: &mut &[u8]) -> Result<Call, DecodeError> {
-    RuntimeCall::decode_with_depth_limit(super::MAX_DEPTH, input).map_err(|_| DecodeError::UndecodableCall)?.0
-}
-
-/// Reads an argument. It is not inlined, which keeps the build short.
-#[inline(never)]
-fn read<T: Decode>(input: &mut impl Input) -> Result<T, DecodeError> {
-    T::decode(input).map_err(|_| DecodeError::UndecodableCall)
-}
-
-pallets! {
+pallets! { edition;
     /// Calls about the chain itself.
     0 System {
         0 remark { remark: Vec<u8> } => Call::Remark { bytes: remark };
-        4 set_storage { items: Vec<(Vec<u8>, Vec<u8>)> } => stored(&items)?;
+        4 set_storage { items: Vec<(Vec<u8>, Vec<u8>)> } => stored(&items, edition)?;
+        #[Since(608)] 7 remark_with_event { remark: Vec<u8> } => Call::RemarkWithEvent { bytes: remark };
     }
 
     /// The time of a block. Nodes show it as the block's first extrinsic, but nobody can submit this call.
@@ -217,7 +221,8 @@ pallets! {
         69 sudo_set_tx_childkey_take_rate_limit { tx_rate_limit: u64 } sets tx_childkey_take_rate_limit;
         70 swap_hotkey { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16> }
             => Call::SwapHotkey { hotkey, new_hotkey, netuid };
-        71 swap_coldkey { old_coldkey: AccountId, new_coldkey: AccountId, swap_cost: u64 }
+        #[Before(608)]
+        71 swap_coldkey_of_root as "swap_coldkey" { old_coldkey: AccountId, new_coldkey: AccountId, swap_cost: u64 }
             => Call::SwapColdkey { old_coldkey, new_coldkey };
         72 swap_hotkey_v2 { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16>, keep_stake: bool }
             => Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid, keep_stake };
@@ -329,9 +334,9 @@ pallets! {
             => Call::SetMechanismWeights { netuid, mechanism: mecid, uids: dests, values: weights, version_key };
         120 root_dissolve_network { netuid: u16 } => Call::DissolveNetwork { netuid };
         121 claim_root { subnets: BTreeSet<u16> } => Call::ClaimRoot { subnets };
-        122 set_root_claim_type { new_root_claim_type: RootClaimTypeEnum }
+        #[Before(608)] 122 set_root_claim_type { new_root_claim_type: RootClaimTypeEnum }
             => Call::SetRootClaimType { claim_type: new_root_claim_type.into() };
-        123 sudo_set_num_root_claims { new_value: u64 } sets num_root_claims;
+        #[Before(608)] 123 sudo_set_num_root_claims { new_value: u64 } sets num_root_claims;
         124 sudo_set_root_claim_threshold { netuid: u16, new_value: u64 } sets root_claim_threshold;
         125 announce_coldkey_swap { new_coldkey_hash: Hash } => Call::AnnounceColdkeySwap { new_coldkey_hash };
         126 swap_coldkey_announced { new_coldkey: AccountId } => Call::SwapColdkeyAnnounced { new_coldkey };
@@ -479,7 +484,8 @@ pallets! {
             => enabled.then_some(NO_CHANGE).ok_or(Unavailable("sudo_toggle_evm_precompile with false"))?;
         63 sudo_set_subnet_moving_alpha { alpha: FixedI128 }
             => of_network(ParamId::subnet_moving_alpha, alpha.bits);
-        64 sudo_set_subnet_owner_hotkey { netuid: u16, hotkey: AccountId } => Call::SetOwnerHotkey { netuid, hotkey };
+        #[Before(608)] 64 sudo_set_subnet_owner_hotkey { netuid: u16, hotkey: AccountId }
+            => Call::SetOwnerHotkey { netuid, hotkey };
         65 sudo_set_ema_price_halving_period { netuid: u16, ema_halving: u64 } sets ema_price_halving;
         66 sudo_set_subtoken_enabled { netuid: u16, subtoken_enabled: bool } sets subtoken_enabled;
         67 sudo_set_sn_owner_hotkey { netuid: u16, hotkey: AccountId } => Call::SetOwnerHotkey { netuid, hotkey };

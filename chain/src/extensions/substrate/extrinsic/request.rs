@@ -12,8 +12,8 @@
 //!    have in a native transaction.
 
 use super::{
-    Extrinsic, MAX_DEPTH, blake2_256,
-    calls::{ONLY_IN_EXTRINSICS, RuntimeCall, SUDO},
+    Edition, Extrinsic, MAX_DEPTH, blake2_256,
+    calls::{ONLY_IN_EXTRINSICS, SUDO, first_call},
     types::public::Weight,
 };
 use crate::{
@@ -21,7 +21,7 @@ use crate::{
     crypto::Hash,
     params::Param,
 };
-use parity_scale_codec::{Compact, Decode, DecodeLimit, Encode};
+use parity_scale_codec::{Compact, Decode, Encode};
 
 /// The first version of the metadata in which rights follow the origin.
 const FIRST_WITH_ORIGINS: u32 = 6;
@@ -62,6 +62,13 @@ pub(crate) enum Accepts {
     Both,
 }
 
+/// The calls that can be read: those of an edition, except for those with these numbers.
+#[derive(Clone, Copy)]
+struct Known<'a> {
+    edition: Edition,
+    except: &'a [[u8; 2]],
+}
+
 impl Extrinsic {
     /// The request; `None` if the extrinsic was signed for an older metadata, and runs like a native transaction.
     pub(crate) fn request(&self) -> Option<Request> {
@@ -70,7 +77,7 @@ impl Extrinsic {
         }
 
         let parts = self.parts().ok()?;
-        Request::read(&mut &*parts.call, MAX_DEPTH, &[])
+        Request::read(&mut &*parts.call, MAX_DEPTH, Known { edition: self.edition(), except: &[] })
     }
 
     /// Whether the request is a `Sudo.sudo`.
@@ -91,48 +98,48 @@ impl Extrinsic {
 impl Request {
     /// Decodes a call for the proxy precompile; `None` if it is invalid, not modelled, or contains the call `unknown`,
     /// which the precompile could not decode under an old revision of the rules.
-    pub(crate) fn decode(mut bytes: &[u8], unknown: Option<[u8; 2]>) -> Option<Request> {
-        let unknown = Vec::from_iter(ONLY_IN_EXTRINSICS.into_iter().chain(unknown));
-        Request::read(&mut bytes, MAX_DEPTH, &unknown)
+    pub(crate) fn decode(mut bytes: &[u8], edition: Edition, unknown: Option<[u8; 2]>) -> Option<Request> {
+        let except = &Vec::from_iter(ONLY_IN_EXTRINSICS.into_iter().chain(unknown));
+        Request::read(&mut bytes, MAX_DEPTH, Known { edition, except })
     }
 
     /// Takes one call off the front of `input`. `depth` is how many more levels calls may be nested.
-    fn read(input: &mut &[u8], depth: u32, unknown: &[[u8; 2]]) -> Option<Request> {
+    fn read(input: &mut &[u8], depth: u32, known: Known<'_>) -> Option<Request> {
         let (&numbers, arguments) = input.split_first_chunk::<2>()?;
-        if unknown.contains(&numbers) {
+        if known.except.contains(&numbers) {
             return None;
         }
 
         let mode = match numbers {
             [SUDO, 0] | SUDO_UNCHECKED_WEIGHT => {
                 *input = arguments;
-                let inner = Request::read(input, depth.checked_sub(1)?, unknown)?;
+                let inner = Request::read(input, depth.checked_sub(1)?, known)?;
                 if numbers == SUDO_UNCHECKED_WEIGHT && !input.is_empty() {
                     Weight::decode(input).ok()?;
                 }
                 return Some(Request::Sudo(Box::new(inner)));
             }
             SUDO_AS => {
-                return Some(Request::Sudo(Box::new(Request::read_call_or_proxy(input, depth, unknown)?)));
+                return Some(Request::Sudo(Box::new(Request::read_call_or_proxy(input, depth, known)?)));
             }
             [UTILITY, 0] => BatchMode::Stop,
             [UTILITY, 2] => BatchMode::All,
             [UTILITY, 4] => BatchMode::Force,
-            _ => return Request::read_call_or_proxy(input, depth, unknown),
+            _ => return Request::read_call_or_proxy(input, depth, known),
         };
 
         // A batch is a count, followed by that many calls.
         *input = arguments;
         let depth = depth.checked_sub(1)?;
         let Compact(count) = Compact::<u32>::decode(input).ok()?;
-        let requests = (0..count).map(|_| Request::read(input, depth, unknown)).collect::<Option<_>>()?;
+        let requests = (0..count).map(|_| Request::read(input, depth, known)).collect::<Option<_>>()?;
         Some(Request::Batch(requests, mode))
     }
 
     /// Like `read`, for any call that is neither a batch nor `Sudo.sudo`.
-    fn read_call_or_proxy(input: &mut &[u8], depth: u32, unknown: &[[u8; 2]]) -> Option<Request> {
+    fn read_call_or_proxy(input: &mut &[u8], depth: u32, known: Known<'_>) -> Option<Request> {
         let (&numbers, arguments) = input.split_first_chunk::<2>()?;
-        let call = RuntimeCall::decode_with_depth_limit(depth, input).ok()?.0.ok()?;
+        let call = first_call(input, depth, known.edition).ok()?;
 
         // In a proxy's call, the inner call follows one or two addresses of 33 bytes and the optional type.
         let before_inner = match &call {
@@ -148,7 +155,7 @@ impl Request {
         // Read the inner call again, this time as a request. An announcement names it by the hash of its bytes.
         let end = arguments.len().checked_sub(input.len())?;
         let bytes = arguments.get(before_inner..end)?;
-        let inner = Request::read(&mut &*bytes, depth.checked_sub(1)?, unknown)?;
+        let inner = Request::read(&mut &*bytes, depth.checked_sub(1)?, known)?;
         Some(Request::Proxy(call, blake2_256(bytes), Box::new(inner)))
     }
 }

@@ -8,7 +8,7 @@
 //!    cannot be submitted.
 
 use super::{
-    Form, SIGNED, TIMESTAMP_SET, UNSIGNED,
+    Edition, Form, SIGNED, TIMESTAMP_SET, UNSIGNED,
     calls::native,
     types::{MultiAddress, MultiSignature},
 };
@@ -27,16 +27,23 @@ impl Form {
         self.unsigned(&(TIMESTAMP_SET, Compact(timestamp_ms)).encode())
     }
 
-    /// A transaction as an extrinsic of this form.
+    fn unsigned(self, call: &[u8]) -> Vec<u8> {
+        let version = if self == Form::Public { BARE } else { UNSIGNED };
+        [&[version], call].concat().encode()
+    }
+}
+
+impl Edition {
+    /// A transaction as an extrinsic that this edition describes.
     pub fn show(self, transaction: &Transaction) -> Vec<u8> {
         let Body { signer, nonce, tip, ref call, .. } = transaction.body;
         if let Some((message, signature)) = transaction.ethereum() {
-            return self.unsigned(&native::transact(nonce, message, signature));
+            return self.form().unsigned(&native::transact(nonce, message, signature));
         }
 
         let signed = |signature: MultiSignature, extensions: &[u8], call: &[u8]| {
             let head = (SIGNED, MultiAddress::Id(signer), signature).encode();
-            let mode: &[u8] = if self == Form::Public { &[0] } else { &[] };
+            let mode: &[u8] = if self.form() == Form::Public { &[0] } else { &[] };
             // Encoding the bytes once more puts their length in front.
             [&head, extensions, mode, call].concat().encode()
         };
@@ -53,13 +60,8 @@ impl Form {
                 let scheme =
                     if signature.is_sr25519() { MultiSignature::Sr25519 } else { MultiSignature::Ed25519 };
                 let extensions = (IMMORTAL, Compact(nonce), Compact(tip.units())).encode();
-                signed(scheme(signature.0), &extensions, &native::encode(call))
+                signed(scheme(signature.0), &extensions, &native::encode(call, self))
             }
         }
-    }
-
-    fn unsigned(self, call: &[u8]) -> Vec<u8> {
-        let version = if self == Form::Public { BARE } else { UNSIGNED };
-        [&[version], call].concat().encode()
     }
 }

@@ -6,13 +6,14 @@
 //! The *metadata* is the description of all calls and types that clients download from a node. Each type here has a
 //! SCALE encoding, and a handwritten `TypeInfo` that describes it. The two must agree, except that the description may
 //! list variants that the decoder refuses. Wallets can sign a hash of the metadata, so changing any name or path needs
-//! a new `SPEC_VERSION` and a new row of `METADATA_HASHES` in `extrinsic.rs`. `field_infos!` builds a list of
+//! a new spec version and a new row of `METADATA_HASHES` in `extrinsic.rs`. `field_infos!` builds a list of
 //! `FieldInfo` from `{ name: Type }` or `(Type)`.
 //!
 //! The functions that describe types are `#[inline]`. So they are compiled only in the crate that writes the metadata.
 //! That crate is built without optimizations.
 
 pub mod public;
+mod registry;
 
 use crate::{
     call::{Field, RootClaimType},
@@ -28,6 +29,8 @@ use scale_info::{
     meta_type,
 };
 use std::collections::BTreeSet;
+
+pub use registry::Types;
 
 /// Implements `Encode`, `Decode` and `TypeInfo` for a struct that wraps 32 bytes.
 macro_rules! thirty_two_bytes {

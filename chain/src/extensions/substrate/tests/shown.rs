@@ -5,24 +5,23 @@ use crate::{
     admit::admit,
     call::Field,
     calls::tests::draw::{CALLS, Rng},
-    extrinsic::{Edition, Form, SPEC_VERSION, TRANSACTION_VERSION, calls::RuntimeCall, types::Data},
+    extrinsic::{Edition, SPEC_VERSION, TRANSACTION_VERSION, calls::RuntimeCall, types::Data},
     memory::MemoryChain,
     params::{ParamId, revisions::Revision},
     testing::{body, chain, dev_genesis, extrinsic, key},
 };
 use parity_scale_codec::{Compact, Decode, Encode};
-use scale_info::{PortableRegistry, Registry, TypeDef, TypeDefPrimitive as Primitive, meta_type};
+use scale_info::{PortableRegistry, TypeDef, TypeDefPrimitive as Primitive, meta_type};
 use taonet_subnets::amount::{Alpha, Tao};
 
-fn received(chain: &MemoryChain, form: Form, bytes: Vec<u8>) -> Extrinsic {
+fn received(chain: &MemoryChain, edition: Edition, bytes: Vec<u8>) -> Extrinsic {
     let genesis = chain.genesis();
-    let edition = if form == Form::Short { Edition::Short } else { Edition::OlderStorage };
     Extrinsic { genesis, spec_version: edition.spec_version(), birth: 0, birth_hash: genesis, bytes }
 }
 
-fn shown(chain: &MemoryChain, form: Form, call: Call) -> Extrinsic {
+fn shown(chain: &MemoryChain, edition: Edition, call: Call) -> Extrinsic {
     let proof = Proof::Signature(Signature([1; 64]));
-    received(chain, form, form.show(&Transaction { body: body(chain, "//Alice", call), proof }))
+    received(chain, edition, edition.show(&Transaction { body: body(chain, "//Alice", call), proof }))
 }
 
 /// Reads a value by its type in the metadata, as a client does.
@@ -58,6 +57,14 @@ fn skip(types: &PortableRegistry, id: u32, input: &mut &[u8]) -> Option<()> {
     parts.into_iter().try_for_each(|part| skip(types, part, input))
 }
 
+/// The types of an edition's calls, and the id of `RuntimeCall`.
+fn types_of_calls(edition: Edition) -> (PortableRegistry, u32) {
+    let mut types = crate::extrinsic::types::Types::default();
+    let root = types.registry.register_type(&meta_type::<RuntimeCall>()).id;
+    types.describe_calls(edition);
+    (types.finish(), root)
+}
+
 /// The call without what the public network's calls cannot say.
 fn public_part(mut call: Call) -> Call {
     let inner = |one: &mut crate::Inner| {
@@ -83,16 +90,18 @@ fn public_part(mut call: Call) -> Call {
 
 #[test]
 fn every_call_is_shown_as_the_metadata_describes_it_and_means_the_same() {
-    let (chain, mut registry, mut rng) = (chain(), Registry::new(), Rng::new(0));
-    let root = registry.register_type(&meta_type::<RuntimeCall>()).id;
-    let types = PortableRegistry::from(registry);
-    for form in [Form::Short, Form::Public].repeat(25) {
-        for call in CALLS.iter().map(|(_, draw)| draw(&mut rng)) {
-            let extrinsic = shown(&chain, form, call.clone());
+    let (chain, mut rng) = (chain(), Rng::new(0));
+    for (edition, runtime) in
+        [(Edition::Short, 425), (Edition::NewerStorage, 495), (Edition::Runtime608, 608)]
+    {
+        let (types, root) = types_of_calls(edition);
+        let drawn = CALLS.iter().cycle().take(25 * CALLS.len()).map(|(_, draw)| draw(&mut rng));
+        for call in drawn.filter(|call| call.exists_in(runtime)) {
+            let extrinsic = shown(&chain, edition, call.clone());
             let content = Vec::<u8>::decode(&mut &extrinsic.bytes[..]).expect("it has its length");
             let mut bytes = extrinsic.parts().map_or(&content[1..], |parts| parts.call);
             assert!(skip(&types, root, &mut bytes).is_some() && bytes.is_empty(), "{call:?}");
-            match extrinsic.parts().and_then(|parts| parts.decode_call()) {
+            match extrinsic.parts().and_then(|parts| parts.decode_call(edition)) {
                 Ok(decoded) => assert_eq!(decoded, public_part(call)),
                 Err(DecodeError::Unavailable(name)) if matches!(call, Call::DevRestrict { .. }) => {
                     assert!(name.ends_with(".dev_set_param"), "{name}");
@@ -121,7 +130,7 @@ fn a_parameter_is_shown_with_its_setter_if_that_can_hold_the_value() {
         (None, ParamId::commitment_space, 200, ([18u8, 2], 200u32).encode()),
         (Some(1), ParamId::tempo, 70_000, ([200u8, 80], Some(1u16), "tempo", 70_000i128).encode()),
     ] {
-        let extrinsic = shown(&chain, Form::Public, Call::SetParam { netuid, param, value });
+        let extrinsic = shown(&chain, Edition::OlderStorage, Call::SetParam { netuid, param, value });
         assert_eq!(extrinsic.parts().expect("signed").call, expected);
     }
 }
@@ -141,7 +150,7 @@ fn only_a_corrected_network_takes_the_public_form() {
             let extensions = [0, 0, 0, mode];
             let signature = key.sign_raw(&(EMPTY_REMARK, extensions, unsent).encode());
             let content = ([0x84u8, 0], key.account(), 0u8, signature.0, extensions, EMPTY_REMARK);
-            Transaction::from_extrinsic(received(&chain, Form::Public, content.encode().encode()))
+            Transaction::from_extrinsic(received(&chain, Edition::OlderStorage, content.encode().encode()))
         };
         assert_eq!(with_mode(2), Err(DecodeError::ExtrinsicFormat));
         assert!(!with_mode(1).expect("well-formed").verify(), "the hash of the metadata is not signed");
@@ -156,9 +165,9 @@ fn only_a_corrected_network_takes_the_public_form() {
 fn a_short_extrinsic_keeps_its_bytes_unless_the_metadata_has_the_mode() {
     let chain = chain();
     let transaction = extrinsic(&chain, "//Alice", SPEC_VERSION, &EMPTY_REMARK);
-    assert_eq!(Form::Short.show(&transaction), transaction.extrinsic().expect("one").bytes);
+    assert_eq!(Edition::Short.show(&transaction), transaction.extrinsic().expect("one").bytes);
     assert_eq!(
-        received(&chain, Form::Public, Form::Public.show(&transaction)).decode(),
+        received(&chain, Edition::OlderStorage, Edition::OlderStorage.show(&transaction)).decode(),
         Ok(transaction.body)
     );
 }

@@ -1,5 +1,6 @@
 //! `System.set_storage`.
 
+use crate::extrinsic::Edition;
 use crate::{
     Call, CallError, DecodeError,
     extrinsic::{
@@ -71,7 +72,7 @@ fn a_refusal_names_the_item() {
         (item("Tempo", (), 5u16), DecodeError::StorageValue("Tempo")),
         (item("TransferToggle", 1u16, 2u8), DecodeError::StorageValue("TransferToggle")),
     ] {
-        assert_eq!(writes(&[item]).err(), Some(error));
+        assert_eq!(writes(&[item], Edition::Short).err(), Some(error));
     }
 }
 
@@ -104,7 +105,8 @@ fn an_item_needs_its_runtime_and_its_subnet() {
 
 #[test]
 fn the_low_alpha_value_may_equal_the_high_one() {
-    let is_valid = [3_000u16, 3_001].map(|low| writes(&[item("AlphaValues", 1u16, (low, 3_000u16))]).is_ok());
+    let is_valid = [3_000u16, 3_001]
+        .map(|low| writes(&[item("AlphaValues", 1u16, (low, 3_000u16))], Edition::Short).is_ok());
     assert_eq!(is_valid, [true, false]);
 }
 

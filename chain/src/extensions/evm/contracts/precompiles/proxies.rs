@@ -8,7 +8,10 @@ use crate::{
     Call, CallError, ProxyType,
     extensions::{
         evm::contracts::abi::{self, Argument, Arguments},
-        substrate::{extrinsic::request::Request, origins},
+        substrate::{
+            extrinsic::{Edition, request::Request},
+            origins,
+        },
     },
     ledger::proxies::{self, Deposit, MAX_PENDING, MAX_PROXIES, Pure},
     old_rules,
@@ -73,7 +76,8 @@ functions! { state, value, caller;
 
 impl Argument for ProxyType {
     fn read(from: &mut Arguments<'_>) -> Option<ProxyType> {
-        ProxyType::ALL.get(usize::from(u8::read(from)?)).copied()
+        // Older runtimes lack `Lending`, and a contract has no use for a type that allows nothing.
+        ProxyType::ALL.get(usize::from(u8::read(from)?)).copied().filter(|kind| *kind != ProxyType::Lending)
     }
 }
 
@@ -85,7 +89,8 @@ fn bytes(items: &[u16]) -> Result<Vec<u8>, CallError> {
 /// Makes an encoded `Proxy.proxy`, with the rights that it would have in an extrinsic. Fails if the inner call fails.
 fn proxy_call(caller: &mut Caller<'_, '_, '_>, encoded: &[u8]) -> Result<(), CallError> {
     let unknown = old_rules::precompiles::unknown_call(caller.backend.state);
-    let request = Request::decode(encoded, unknown).ok_or(CallError::UndecodableCall)?;
+    let edition = Edition::of_calls(caller.backend.state);
+    let request = Request::decode(encoded, edition, unknown).ok_or(CallError::UndecodableCall)?;
     let Request::Proxy(call, ..) = &request else { return Err(CallError::UndecodableCall) };
     caller.pay_for(caller.address, call)?;
 

@@ -170,7 +170,8 @@ fn a_contract_makes_no_development_call_even_as_a_proxy_of_governance() {
     let take_over = ([0u8, 4], vec![(key, ME.account().encode())]).encode();
     let in_sudo = [&[12, 0], &take_over[..]].concat();
     assert!(
-        crate::extrinsic::request::Request::decode(&in_sudo, None).is_some(),
+        crate::extrinsic::request::Request::decode(&in_sudo, crate::extrinsic::Edition::Short, None)
+            .is_some(),
         "it is valid without a proxy"
     );
 

@@ -1,7 +1,10 @@
 //! Arguments that can be well-formed and still ask for something that this network does not model. Each has mainnet's
 //! type in the metadata, and is decoded far enough to name what is refused.
 
-use super::RuntimeCall;
+use super::{
+    RuntimeCall,
+    reader::{Argument, Reader},
+};
 use crate::{
     DecodeError::{self, Unavailable},
     crypto::AccountId,
@@ -33,8 +36,8 @@ impl Decode for MultiAddress {
 /// The calls of a batch, up to the first that is refused. Where that call ends is not known.
 pub(super) struct Calls(pub(super) Vec<RuntimeCall>);
 
-impl Decode for Calls {
-    fn decode<I: Input>(input: &mut I) -> Result<Calls, codec::Error> {
+impl Argument for Calls {
+    fn read(input: &mut Reader<'_>) -> Result<Calls, codec::Error> {
         let mut calls: Vec<RuntimeCall> = Vec::new();
 
         // A list counts as one level for the decoder's limit on nesting.
@@ -43,7 +46,7 @@ impl Decode for Calls {
             if calls.last().is_some_and(|last| last.0.is_err()) {
                 break;
             }
-            calls.push(RuntimeCall::decode(input)?);
+            calls.push(RuntimeCall::read(input)?);
         }
         input.ascend_ref();
 

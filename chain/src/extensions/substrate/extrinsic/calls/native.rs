@@ -27,6 +27,7 @@ use crate::{
             RootClaimTypeEnum,
             public::{EmissionSlot, H160, TransactionAction},
         },
+        substrate::extrinsic::{Edition, MAX_DEPTH},
     },
     params::{Param, ParamId},
 };
@@ -37,15 +38,17 @@ use taonet_subnets::amount::{Alpha, Tao};
 const WITH_SETTERS: [u8; 5] = [19, 7, 18, 22, 28];
 
 /// Generates `encode` from rows of the form `pallet_call = NativeCall { fields } if guard => arguments;`. The guard is
-/// optional, and without `=>` the arguments are the listed fields. The first row that fits counts.
+/// optional, and without `=>` the arguments are the listed fields. The first row that fits counts. The rows see the
+/// edition of the metadata, and a function that encodes an inner call, under the two names before the table.
 macro_rules! shown {
     (@arguments [$($field:ident)*]) => { [$($field.encode()),*] };
     (@arguments [$($field:ident)*] $($argument:expr),+) => { [$($argument.encode()),+] };
-    ($($pallet:ident {$(
+    ($edition:ident, $inner:ident; $($pallet:ident {$(
         $name:ident = $call:ident { $($field:ident),* } $(if $guard:expr)? $(=> $($argument:expr),+)?;
     )*})*) => {
-        pub(crate) fn encode(call: &Call) -> Vec<u8> {
-            setter(call).unwrap_or_else(|| match call {
+        pub(crate) fn encode(call: &Call, $edition: Edition) -> Vec<u8> {
+            let $inner = |inner: &Inner| Encoded(encode(inner.call(), $edition));
+            setter(call, $edition).unwrap_or_else(|| match call {
                 // Inside another call, a message has no nonce and no signature.
                 Call::Ethereum { message } => transact(0, message, &Signature([0; 64])),
                 $($(Call::$call { $($field,)* .. } $(if $guard)? => {
@@ -56,9 +59,10 @@ macro_rules! shown {
     };
 }
 
-shown! {
+shown! { edition, inner;
     System {
         remark = Remark { bytes };
+        remark_with_event = RemarkWithEvent { bytes };
         set_storage = DevSetStorage { items };
     }
     Balances {
@@ -136,7 +140,8 @@ shown! {
 
         claim_root = ClaimRoot { subnets };
         claim_root_with_hotkey = ClaimRootWithHotkey { hotkey };
-        set_root_claim_type = SetRootClaimType { claim_type } => RootClaimTypeEnum::from(claim_type.clone());
+        set_root_claim_type = SetRootClaimType { claim_type } if edition < Edition::Runtime608
+            => RootClaimTypeEnum::from(claim_type.clone());
         stake_into_basket = StakeIntoBasket { hotkey, amount };
         lock_stake = LockStake { hotkey, netuid, amount };
         move_lock = MoveLock { destination_hotkey, netuid };
@@ -154,7 +159,8 @@ shown! {
         dispute_coldkey_swap = DisputeColdkeySwap {};
         clear_coldkey_swap_announcement = ClearColdkeySwapAnnouncement {};
         reset_coldkey_swap = ResetColdkeySwap { coldkey };
-        swap_coldkey = SwapColdkey { old_coldkey, new_coldkey } => old_coldkey, new_coldkey, Tao::ZERO;
+        swap_coldkey_of_root = SwapColdkey { old_coldkey, new_coldkey } if edition < Edition::Runtime608
+            => old_coldkey, new_coldkey, Tao::ZERO;
     }
     Utility {
         batch = Batch { calls, mode } if *mode == BatchMode::Stop => each(calls, inner);
@@ -225,12 +231,14 @@ shown! {
         dev_set_moving_price = DevSetMovingPrice { netuid, price };
         dev_set_subnet_owner = DevSetSubnetOwner { netuid, owner };
         associate_evm_key = AssociateEvmKey { netuid, evm_key, block_number, signature };
+        set_root_claim_type = SetRootClaimType { claim_type } => RootClaimTypeEnum::from(claim_type.clone());
+        swap_coldkey = SwapColdkey { old_coldkey, new_coldkey };
     }
 }
 
 /// Mainnet's call that sets a parameter to a value. It is found by trying the decoder on every call number, until the
 /// result is `call` again. The decoder reads as many of the value's little-endian bytes as that call's argument has.
-fn setter(call: &Call) -> Option<Vec<u8>> {
+fn setter(call: &Call, edition: Edition) -> Option<Vec<u8>> {
     let Call::SetParam { netuid, value, .. } = call else { return None };
 
     // The first two bytes are placeholders for the numbers of the pallet and the call.
@@ -240,7 +248,7 @@ fn setter(call: &Call) -> Option<Vec<u8>> {
         for number in 0..=u8::MAX {
             bytes[..2].copy_from_slice(&[pallet, number]);
             let mut unread = bytes.as_slice();
-            if first_call(&mut unread).as_ref() == Ok(call) {
+            if first_call(&mut unread, MAX_DEPTH, edition).as_ref() == Ok(call) {
                 return bytes.strip_suffix(unread).map(Vec::from);
             }
         }
@@ -312,10 +320,6 @@ impl Encode for Encoded {
     fn encode_to<O: Output + ?Sized>(&self, output: &mut O) {
         output.write(&self.0);
     }
-}
-
-fn inner(call: &Inner) -> Encoded {
-    Encoded(encode(call.call()))
 }
 
 /// An encoded call: the numbers of its pallet and of itself, and then its arguments.

@@ -5,17 +5,20 @@
 //!    read their arguments.
 //! 2. No signed extrinsic contains such a call. So its number and its arguments can follow mainnet when they change.
 //!    Blocks show some transactions that came in another format as such calls (`native.rs`).
-//! 3. To model a call, move its line to the table in [`calls`](super).
+//! 3. To model a call, add it to the table in [`calls`](super) for the newest runtime, and keep its row here for the
+//!    older ones.
 //!
 //! The names and types in a row go into the metadata as they are written. So any change to the table needs a new
-//! `SPEC_VERSION` and a new row of `METADATA_HASHES` in `extrinsic.rs`. Each pallet here must also be declared in
+//! spec version and a new row of `METADATA_HASHES` in `extrinsic.rs`. Each pallet here must also be declared in
 //! `calls.rs`, even if it has no calls there.
 
-use super::RuntimeCall;
+use super::{Edition, Row, RuntimeCall};
 use crate::{
+    DecodeError, availability,
     crypto::{AccountId, Hash},
     extensions::substrate::extrinsic::types::{
-        BoundedVec, CommitmentInfo, FieldInfo, FixedU128, MultiAddress, MultiSignature, add_not_modelled,
+        BoundedVec, CommitmentInfo, FixedU128, MultiAddress, MultiSignature, RootClaimTypeEnum,
+        add_not_modelled,
         public::{
             AdjustmentDirection, AuthorizationListItem, BeaconConfigurationPayload, Determinism,
             GrandpaPublic, H160, OriginCaller, Public, PulsesPayload, SignedOrder, Timepoint, TransactionV3,
@@ -27,11 +30,15 @@ use crate::{
 use parity_scale_codec::Compact;
 use scale_info::Type;
 
-/// Takes pallets with rows of the form `number name { arguments };`. Generates a constant with the two numbers of each
-/// call, and the functions `name` and `add_to`. An inner call needs its `Box`, or the type that subxt generates from
-/// the metadata has an infinite size.
+/// Takes pallets with rows of the form `number name { arguments };`, with marks and `as` like those of `calls.rs`.
+/// Generates a constant with the two numbers of each call, and the functions `refusal` and `add_to`. An inner call
+/// needs its `Box`, or the type that subxt generates from the metadata has an infinite size.
 macro_rules! not_modelled {
-    ($($index:literal $pallet:ident { $($number:literal $call:ident $fields:tt;)* })*) => {
+    (@name $pallet:ident $call:ident) => { concat!(stringify!($pallet), ".", stringify!($call)) };
+    (@name $pallet:ident $call:ident $public:literal) => { concat!(stringify!($pallet), ".", $public) };
+    ($($index:literal $pallet:ident {$(
+        $(#[$bound:ident($runtime:literal)])? $number:literal $call:ident $(as $public:literal)? { $($fields:tt)* };
+    )*})*) => {
         $(
             #[allow(dead_code, non_upper_case_globals)]
             impl super::$pallet {
@@ -39,22 +46,27 @@ macro_rules! not_modelled {
             }
         )*
 
-        /// The name of a call, from the numbers of its pallet and of the call itself.
-        pub(super) const fn name(numbers: [u8; 2]) -> Option<&'static str> {
+        /// The error for a call that `calls.rs` lacks. `numbers` are those of its pallet and of the call itself.
+        pub(super) const fn refusal(numbers: [u8; 2], edition: Edition) -> DecodeError {
             match numbers {
-                $($([$index, $number] => Some(concat!(stringify!($pallet), ".", stringify!($call))),)*)*
-                _ => None,
+                $($([$index, $number] $(if edition.has(availability!($bound $runtime)))? => {
+                    DecodeError::Unavailable(not_modelled!(@name $pallet $call $($public)?))
+                })*)*
+                _ => DecodeError::UndecodableCall,
             }
         }
 
         /// Adds these calls to the type of a pallet's calls.
         #[inline]
-        pub(super) fn add_to(pallet: u8, calls: Type) -> Type {
-            let table: &[(u8, &str, &[FieldInfo])] = match pallet {
-                $($index => &[$(($number, stringify!($call), field_infos!($fields))),*],)*
+        pub(super) fn add_to(pallet: u8, edition: Edition, calls: Type) -> Type {
+            let rows: &[Row<'_>] = match pallet {
+                $($index => &[$((
+                    availability!($($bound $runtime)?),
+                    ($number, [$($public,)? stringify!($call)][0], field_infos!({ $($fields)* })),
+                )),*],)*
                 _ => &[],
             };
-            add_not_modelled(calls, table)
+            add_not_modelled(calls, &edition.select(rows))
         }
     };
 }
@@ -66,7 +78,7 @@ not_modelled! {
         3 set_code_without_checks { code: Vec<u8> };
         5 kill_storage { keys: Vec<Vec<u8>> };
         6 kill_prefix { prefix: Vec<u8>, subkeys: u32 };
-        7 remark_with_event { remark: Vec<u8> };
+        #[Before(608)] 7 refused_remark_with_event as "remark_with_event" { remark: Vec<u8> };
         9 authorize_upgrade { code_hash: Hash };
         10 authorize_upgrade_without_checks { code_hash: Hash };
         11 apply_authorized_upgrade { code: Vec<u8> };
@@ -342,5 +354,7 @@ not_modelled! {
         153 dev_set_moving_price { netuid: u16, price: i128 };
         154 dev_set_subnet_owner { netuid: u16, owner: AccountId };
         179 associate_evm_key { netuid: u16, evm_key: H160, block_number: u64, signature: Vec<u8> };
+        #[Since(608)] 91 set_root_claim_type { claim_type: RootClaimTypeEnum };
+        #[Since(608)] 128 swap_coldkey { old_coldkey: AccountId, new_coldkey: AccountId };
     }
 }

@@ -11,6 +11,7 @@
 //! 3. Any other key refuses the whole call, and so does a value that is too short or outside its parameter's range.
 //!    Bytes after the end of a value are ignored, as they are by subtensor.
 
+use super::Edition;
 use crate::{
     DecodeError,
     call::Call,
@@ -75,28 +76,34 @@ pub(crate) fn prefix(name: &str) -> Vec<u8> {
 }
 
 /// Translates `System.set_storage`. A single owner or price becomes its own call, as it does in stored blocks.
-pub(super) fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, DecodeError> {
-    match (items, writes(items)?.as_slice()) {
+pub(super) fn stored(items: &[(Vec<u8>, Vec<u8>)], edition: Edition) -> Result<Call, DecodeError> {
+    match (items, writes(items, edition)?.as_slice()) {
         ([_], [Write::Call(call)]) => Ok(call.clone()),
         _ => Ok(Call::DevSetStorage { items: items.to_vec() }),
     }
 }
 
 /// What these keys and values change, in their order.
-pub(crate) fn writes(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Vec<Write>, DecodeError> {
+pub(crate) fn writes(items: &[(Vec<u8>, Vec<u8>)], edition: Edition) -> Result<Vec<Write>, DecodeError> {
     let mut all = Vec::new();
     let drand = xxhash_128("Drand");
 
     for (key, value) in items.iter().filter(|(key, _)| !key.starts_with(&drand)) {
         // The first 32 bytes of a key are the hashes of the pallet's and the item's names.
         let (start, rest) = key.split_at(key.len().min(32));
-        let (name, content) = ITEMS.get(start).ok_or_else(|| DecodeError::StorageKey(hex::encode(start)))?;
+        let item = ITEMS.get(start).filter(|(_, content)| content.is_in(edition));
+        let (name, content) = item.ok_or_else(|| DecodeError::StorageKey(hex::encode(start)))?;
         all.extend(content.read(rest, value).ok_or(DecodeError::StorageValue(name))?);
     }
     Ok(all)
 }
 
 impl Content {
+    /// Whether the clients of an edition see the item.
+    const fn is_in(self, edition: Edition) -> bool {
+        !matches!(self, Content::Param(id) if !edition.has(id.availability()))
+    }
+
     /// Decodes a value. `key` is what follows the item's prefix.
     fn read(self, key: &[u8], mut value: &[u8]) -> Option<Vec<Write>> {
         let netuid = match key.len() {
