@@ -306,6 +306,7 @@ fn money() -> Vec<Row> {
         row("//Two", Call::TransferAll { to: account("//Eve"), keep_alive: true }),
         row("//Two", Call::Batch { calls: vec![pay(), pay()], mode: BatchMode::Stop }),
         row("//Two", Call::Remark { bytes: vec![7; 300] }),
+        row("//Two", Call::RemarkWithEvent { bytes: vec![7; 300] }),
         row("//Two", Call::AddStake { hotkey, netuid, amount }),
         row(
             "//Two",
