@@ -13,7 +13,8 @@ errors! {
         Era(max: u64) "the extrinsic's era is malformed, or did not start within the last {max} blocks";
         UndecodableCall "the extrinsic's call cannot be decoded; reconnect to fetch the current metadata";
         Unavailable(call: &'static str)
-            "{call} cannot be called on this network: it is not modelled, although subtensor has this call";
+            "{call} cannot be called on this network: it is not modelled by taonet, although subtensor has this call{}",
+            alternative(call);
         StorageKey(start: String)
             "System.set_storage cannot write the item with the key 0x{start}. It can only write parameters, \
              SubnetOwner, SubnetMovingPrice, NetworkLastLockCost and Drand. To change other state, use the \
@@ -28,5 +29,16 @@ errors! {
         EthereumType "only transaction types 0, 1 and 2 are supported; blobs and delegations are not";
         Rlp "the transaction is not in canonical RLP, or has no chain id (EIP-155)";
         EthereumSignature "the transaction's signature is invalid";
+    }
+}
+
+/// What a user can do instead of making a call that is not modelled, as a further sentence.
+fn alternative(call: &str) -> &'static str {
+    match call {
+        "SubtensorModule.add_stake_and_lock" => ". Call add_stake, and then lock_stake",
+        "SubtensorModule.redeem_basket" => ". Claim the basket with claim_root_with_hotkey",
+        "SubtensorModule.subnet_owner_remark" => ". Call System.remark_with_event",
+        "System.remark_with_event" => ". Start a new network with --runtime 608",
+        _ => "",
     }
 }

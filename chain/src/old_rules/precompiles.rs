@@ -1,5 +1,5 @@
-//! How precompiles (the built-in contracts of the EVM) differed under revision 1. Under today's rules, each function
-//! here returns `None` or `false`.
+//! How precompiles (the built-in contracts of the EVM) differed under revision 1 or an old runtime. Under today's
+//! rules, each function here returns `None` or `false`.
 //!
 //! A contract pays gas for each read of the state, except for the read of the revision. So a precompile must call this
 //! module before it reads anything that its old form did not read.
@@ -7,6 +7,11 @@
 use super::{Correction, lacks};
 use crate::state::StateRead;
 use taonet_subnets::pool::Reservoir;
+
+flags! {
+    /// A function that is left out reverts like a bad argument, and Gamma's precompile is an address without code.
+    hides_what_is_left_out before Interface608;
+}
 
 /// The reservoir that a contract sees: always an empty one.
 pub(crate) fn reservoir(state: &dyn StateRead) -> Option<Reservoir> {

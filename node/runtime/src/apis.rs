@@ -118,8 +118,9 @@ fn apis_in(edition: Edition) -> impl Iterator<Item = (&'static str, Vec<Method>)
 pub(super) fn runtime_apis(edition: Edition) -> Vec<RuntimeApiMetadata> {
     let method = |&(name, inputs, output): &Method| {
         let inputs = inputs.iter().map(|&(name, kind)| RuntimeApiMethodParamMetadata { name, ty: kind() });
-        // Baskets do not trade here, and there is no index of their prices.
-        let is_unmodelled = name.contains("_beta_") || name == "get_basket_trading_status";
+        // Baskets do not trade here, are not redeemed in parts, and there is no index of their prices.
+        let is_unmodelled = name.contains("_beta_")
+            || matches!(name, "get_basket_trading_status" | "get_basket_redeem_preview");
         let docs = if is_unmodelled { vec![NOT_MODELLED] } else { Vec::new() };
         RuntimeApiMethodMetadata { name, inputs: inputs.collect(), output: output(), docs }
     };
@@ -278,6 +279,9 @@ apis! { at;
             baskets::preview(at.state, hotkey, &coldkey);
         get_root_basket_claim_previews(coldkey: AccountId) -> Vec<BasketClaimPreview> =
             baskets::previews(at.state, &coldkey);
+        #[Since(608)]
+        get_basket_redeem_preview(hotkey: AccountId, coldkey: AccountId, shares: Option<u64>) -> Option<()> =
+            None;
     }
     ProxyFilterRuntimeApi {
         get_proxy_types() -> Vec<ProxyTypeInfo> = proxies::types(Edition::of(at.state));

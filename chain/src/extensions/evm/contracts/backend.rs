@@ -43,17 +43,23 @@ use taonet_subnets::amount::Tao;
 /// address without code.
 const PRECOMPILE_CODE: [u8; 1] = [0xfe];
 
+/// The last of mainnet's precompiles. None of its functions is modelled.
+const GAMMA: u16 = 0x814;
+
 /// The number of the precompile at an address, on a network that has them all.
 pub(super) fn precompile_number(address: H160) -> Option<u16> {
     let (high, low) = address.0.split_last_chunk()?;
     let number = u16::from_be_bytes(*low);
     // 1 to 10 are Ethereum's precompiles. The other two ranges are mainnet's.
-    (high == [0; 18] && matches!(number, 1..=10 | 0x400..=0x403 | 0x800..=0x813)).then_some(number)
+    (high == [0; 18] && matches!(number, 1..=10 | 0x400..=0x403 | 0x800..=GAMMA)).then_some(number)
 }
 
 /// Like [`precompile_number`], on a network that may have only the [`first`] precompiles.
-fn precompile(address: H160, has_only_first: impl FnOnce() -> bool) -> Option<u16> {
+fn precompile(state: &dyn StateRead, address: H160, has_only_first: impl FnOnce() -> bool) -> Option<u16> {
     let number = precompile_number(address)?;
+    if number == GAMMA && crate::old_rules::precompiles::hides_what_is_left_out(state) {
+        return None;
+    }
     (number <= first::LAST_ADDRESS || !has_only_first()).then_some(number)
 }
 
@@ -64,7 +70,7 @@ fn is_of_ledger(number: u16) -> bool {
 
 /// The code at an address.
 pub fn code(state: &dyn StateRead, address: Address) -> Vec<u8> {
-    if precompile(H160(address.0), || first::is_all(state)).is_some_and(is_of_ledger) {
+    if precompile(state, H160(address.0), || first::is_all(state)).is_some_and(is_of_ledger) {
         PRECOMPILE_CODE.to_vec()
     } else {
         contracts::code(state, address)
@@ -183,7 +189,7 @@ impl<'a, 'b> Backend<'a, 'b> {
 
     /// The number of the precompile at an address.
     pub(super) fn precompile(&self, address: H160) -> Option<u16> {
-        precompile(address, || self.has_only_first())
+        precompile(self.state, address, || self.has_only_first())
     }
 
     fn is_ledger_precompile(&self, address: H160) -> bool {

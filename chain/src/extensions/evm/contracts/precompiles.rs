@@ -88,6 +88,7 @@ use crate::{
     error::ensure,
     extensions::evm::ethereum::{Address, GAS_PER_COST, keccak, recover},
     ledger::{contracts, params::is_revision_key},
+    old_rules,
     params::ParamId,
     state::StateRead,
 };
@@ -219,7 +220,14 @@ fn call(
 ) -> Result<Vec<u8>, CallError> {
     // The first four bytes of the input select the function.
     let (selector, arguments) = input.split_first_chunk().ok_or(CallError::InvalidPrecompileCall)?;
-    let (body, is_first) = SELECTORS.get(&(precompile, *selector)).ok_or(CallError::InvalidPrecompileCall)?;
+    let Some((body, is_first)) = SELECTORS.get(&(precompile, *selector)) else {
+        let is_vague = old_rules::precompiles::hides_what_is_left_out(backend.state);
+        return Err(if is_vague {
+            CallError::InvalidPrecompileCall
+        } else {
+            CallError::PrecompileNotModelled
+        });
+    };
     ensure(*is_first || !backend.has_only_first(), CallError::InvalidPrecompileCall)?;
 
     // The cost of a native call assumes that the call fits into a transaction. A `u16` list item takes 2 bytes in a

@@ -3,7 +3,7 @@
 use crate::{
     BatchMode, Call, DecodeError, Event, Extrinsic, Hash, Inner, InvalidTransaction, ProxyType, Transaction,
     admit::admit,
-    extrinsic::{Edition, SPEC_VERSION, request::Request},
+    extrinsic::{Edition, SPEC_VERSION, calls::first_call, request::Request},
     memory::MemoryChain,
     params::runtimes::Runtime,
     testing::{account, dev_genesis, extrinsic, newest_chain, signed},
@@ -90,6 +90,20 @@ fn an_extrinsic_has_only_the_calls_of_its_metadata() {
             assert!(Request::decode(&bytes, Edition::NewerStorage, None).is_none(), "through a contract");
         }
     }
+}
+
+#[test]
+fn a_call_that_is_left_out_names_taonet_and_an_alternative() {
+    let error =
+        first_call(&mut &[7, 180][..], 1, Edition::Runtime608).expect_err("it is left out").to_string();
+    assert!(error.starts_with("SubtensorModule.add_stake_and_lock "), "{error}");
+    assert!(error.contains("taonet") && error.ends_with("lock_stake"), "{error}");
+
+    // The same numbers can name different calls.
+    let refusals = [Edition::NewerStorage, Edition::Runtime608]
+        .map(|edition| first_call(&mut &[7, 178][..], 1, edition));
+    let names = ["SubtensorModule.mint_gamma", "SubtensorModule.disassociate_hotkey"];
+    assert_eq!(refusals, names.map(|name| Err(DecodeError::Unavailable(name))));
 }
 
 #[test]

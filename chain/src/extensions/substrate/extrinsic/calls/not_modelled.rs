@@ -20,9 +20,9 @@ use crate::{
         BoundedVec, CommitmentInfo, FixedU128, MultiAddress, MultiSignature, RootClaimTypeEnum,
         add_not_modelled,
         public::{
-            AdjustmentDirection, AuthorizationListItem, BeaconConfigurationPayload, Determinism,
-            GrandpaPublic, H160, OriginCaller, Public, PulsesPayload, SignedOrder, Timepoint, TransactionV3,
-            U256, VersionedOrder, Weight,
+            AdjustmentDirection, AuthorizationListItem, BasketTradePriceReference,
+            BeaconConfigurationPayload, Determinism, GrandpaPublic, H160, OriginCaller, Public,
+            PulsesPayload, SignedOrder, Timepoint, TransactionV3, U256, VersionedOrder, Weight,
         },
     },
     field_infos,
@@ -122,10 +122,19 @@ not_modelled! {
             netuid: u16, mecid: u8, hotkey: AccountId, commit: BoundedVec<u8>, reveal_round: u64,
             commit_reveal_version: u16
         };
-        178 mint_gamma {
+        #[Before(608)] 178 earlier_mint_gamma as "mint_gamma" {
             hotkey: AccountId, netuid: u16, amount: u64, min_amount_out: u64, daily_spend_cap: Option<u64>
         };
-        // Mainnet's numbers of these calls are not known. Tools find a call by its name.
+        #[Since(608)] 166 mint_gamma {
+            hotkey: AccountId, netuid: u16, amount: u64, min_amount_out: u64, daily_spend_cap: Option<u64>
+        };
+        #[Since(608)] 178 disassociate_hotkey { hotkey: AccountId };
+        #[Since(608)] 180 add_stake_and_lock {
+            hotkey: AccountId, netuid: u16, amount_staked: u64, limit_price: Option<u64>, allow_partial: bool
+        };
+        #[Since(608)] 181 subnet_owner_remark { netuid: u16, remark: Vec<u8> };
+        #[Since(608)] 182 redeem_basket { hotkey: AccountId, shares: Option<u64>, min_tao_out: u64 };
+        // Mainnet has other numbers for these calls. Tools find a call by its name.
         240 mint_gamma_with_stake {
             origin_hotkey: AccountId, destination_hotkey: AccountId, netuid: u16, alpha_amount: u64,
             min_amount_out: u64, daily_spend_cap: Option<u64>
@@ -196,12 +205,18 @@ not_modelled! {
         };
     }
     19 AdminUtils {
-        0 swap_authorities { new_authorities: BoundedVec<Public> };
+        #[Before(608)] 0 swap_authorities { new_authorities: BoundedVec<Public> };
+        #[Since(608)] 0 swap_legacy_authorities { new_authorities: BoundedVec<Public> };
         1 sudo_set_default_take { default_take: u16 };
         33 sudo_set_total_issuance { total_issuance: u64 };
         39 sudo_set_rao_recycled { netuid: u16, rao_recycled: u64 };
         55 sudo_set_dissolve_network_schedule_duration { duration: u32 };
-        59 schedule_grandpa_change { next_authorities: Vec<(GrandpaPublic, u64)>, in_blocks: u32, forced: Option<u32> };
+        #[Before(608)] 59 schedule_grandpa_change {
+            next_authorities: Vec<(GrandpaPublic, u64)>, in_blocks: u32, forced: Option<u32>
+        };
+        #[Since(608)] 59 schedule_legacy_grandpa_change {
+            next_authorities: Vec<(GrandpaPublic, u64)>, in_blocks: u32, forced: Option<u32>
+        };
         105 sudo_set_basket_concentration_cap { cap: u16 };
         106 sudo_set_basket_trading_enabled { enabled: bool };
         107 sudo_set_basket_trading_frozen { hotkey: AccountId, frozen: bool };
@@ -214,7 +229,27 @@ not_modelled! {
         125 sudo_set_commit_burn_max { netuid: u16, mecid: u8, channel: u8, value: u64 };
         126 sudo_set_commit_burn_half_life { netuid: u16, mecid: u8, channel: u8, value: u16 };
         127 sudo_set_commit_burn_increase_mult { netuid: u16, mecid: u8, channel: u8, value: FixedU128 };
-        // Mainnet's numbers of these calls are not known.
+        #[Since(608)] 128 sudo_set_basket_trade_max_slippage_bps { bps: u16 };
+        #[Since(608)] 129 sudo_set_basket_trade_refill_blocks { blocks: u64 };
+        #[Since(608)] 130 sudo_set_basket_trade_price_reference { reference: BasketTradePriceReference };
+        #[Since(608)] 141 sudo_set_staker_yield_half_life_blocks { blocks: u64 };
+        #[Since(608)] 143 sudo_enable_flow_gate {};
+        #[Since(608)] 144 sudo_set_flow_decay_rate { blocks: u64 };
+        #[Since(608)] 145 sudo_set_flow_maturity_rate { value: u64 };
+        #[Since(608)] 148 sudo_set_flow_cover_cap_bps { value: u64 };
+        #[Since(608)] 149 sudo_set_flow_short_min_hold { value: u64 };
+        #[Since(608)] 150 sudo_set_flow_pending_cover_bps { value: u64 };
+        #[Since(608)] 151 sudo_set_flow_burn_bonus_bps { value: u64 };
+        #[Since(608)] 153 sudo_set_flow_gate_temperature { value: FixedU128 };
+        #[Since(608)] 155 sudo_set_price_gate_enabled { enabled: bool };
+        #[Since(608)] 156 sudo_set_flow_lock_bonus_bps { value: u64 };
+        #[Since(608)] 157 sudo_set_weight_fee { parts: u32 };
+        #[Since(608)] 158 sudo_set_length_fee { parts: u32 };
+        #[Since(608)] 160 sudo_set_minimum_fee_multiplier { multiplier: u128 };
+        #[Since(608)] 161 sudo_set_default_swap_fee_rate { rate: u16 };
+        #[Since(608)] 162 sudo_set_coldkey_swap_cost { cost: u64 };
+        #[Since(608)] 163 sudo_set_hotkey_swap_cost { cost: u64 };
+        // Mainnet has other numbers for these calls.
         240 sudo_set_gamma_enabled { enabled: bool };
         241 sudo_set_subnet_gamma_enabled { netuid: u16, enabled: bool };
         242 sudo_set_subnet_gamma_emission_whitelisted { netuid: u16, whitelisted: bool };
@@ -248,6 +283,7 @@ not_modelled! {
             max_priority_fee_per_gas: Option<U256>, nonce: Option<U256>, access_list: Vec<(H160, Vec<Hash>)>,
             authorization_list: Vec<AuthorizationListItem>
         };
+        #[Since(608)] 6 deposit { address: H160, value: Option<u64> };
     }
     25 BaseFee {
         0 set_base_fee_per_gas { fee: U256 };
@@ -278,6 +314,8 @@ not_modelled! {
         3 modify_position { hotkey: AccountId, netuid: u16, position_id: u128, liquidity_delta: i64 };
         4 toggle_user_liquidity { netuid: u16, enable: bool };
         5 disable_lp {};
+        #[Since(608)] 6 set_default_fee_rate { rate: u16 };
+        #[Since(608)] 7 clear_fee_rate { netuid: u16 };
     }
     29 Contracts {
         0 call_old_weight {
@@ -323,6 +361,7 @@ not_modelled! {
         2 cancel_order { order: VersionedOrder };
         3 set_pallet_status { enabled: bool };
         4 prune_linked_output { order_id: Hash };
+        #[Since(608)] 5 authorize_order { order: VersionedOrder };
     }
     // The calls that only native transactions make, with their native numbers. Mainnet lacks this pallet.
     200 Taonet {

@@ -7,7 +7,7 @@
 //!
 //! These types describe the arguments of calls in the metadata, which clients download from a node. Most belong to
 //! calls that this network only lists (`calls/not_modelled.rs`). The order of fields and variants is their encoding, so
-//! it must be mainnet's. Any change needs a new `SPEC_VERSION` and a new row of `METADATA_HASHES` in `extrinsic.rs`.
+//! it must be mainnet's. Any change needs a new spec version and a new row of `METADATA_HASHES` in `extrinsic.rs`.
 
 pub(super) mod typenum;
 
@@ -164,6 +164,7 @@ public_types! {
         AddressMapping, VotingPower, AccountBalance, Scheduler, Drand, Timestamp, RuntimeConfiguration,
         PrecompileRegistry
     }
+    "pallet_subtensor::pallet" enum BasketTradePriceReference { SpotOnly, StrictestEmaAndSpot }
     "pallet_subtensor::pallet" enum ConsensusMode { Current, Previous, Auto }
     "pallet_subtensor::pallet" enum EpochConsensus { Yuma, Null }
     "pallet_subtensor::subnets::emission_weights" enum EmissionSlot {
