@@ -31,6 +31,7 @@ use super::{
         BasketTradingStatus, BetaPosition, BetaPricing, BetaPricingPage, ContractAccessError,
         ExecReturnValue, StorageDeposit,
     },
+    old_rules,
     proxies::{self, ProxyFilterInfo, ProxyTypeInfo},
     storage::{readers::authorities, types::LockState},
 };
@@ -190,7 +191,7 @@ apis! { at;
         get_dynamic_info(netuid: u16) -> Option<DynamicInfo> = subnet(at, netuid);
         get_subnet_state(netuid: u16) -> Option<SubnetState> = subnet(at, netuid);
         get_selective_metagraph(netuid: u16, metagraph_indexes: Vec<u16>) -> Option<SelectiveMetagraph> =
-            Subnet::read(at, netuid).map(|subnet| SelectiveMetagraph::new(&subnet, &metagraph_indexes));
+            Subnet::read(at, netuid).map(|subnet| SelectiveMetagraph::of_subnet(&subnet, &metagraph_indexes));
         get_coldkey_auto_stake_hotkey(coldkey: AccountId, netuid: u16) -> Option<AccountId> =
             stake::auto_stake(at.state, &coldkey, netuid);
         get_selective_mechagraph(netuid: u16, subid: u8, metagraph_indexes: Vec<u16>) -> Option<SelectiveMetagraph> =
@@ -247,7 +248,7 @@ apis! { at;
             stakes::sell(at, netuid, alpha).unwrap_or_default();
     }
     SubnetRegistrationRuntimeApi {
-        get_network_registration_cost() -> u64 = query::lock_cost(at.state, at.next_height()).units();
+        get_network_registration_cost() -> u64 = query::lock_cost(at.state, old_rules::height_of_answers(at)).units();
         get_commit_burn(netuid: u16, mecid: u8, channel: u8) -> Option<()> = None;
         get_channel_commitment(netuid: u16, mecid: u8, channel: u8, hotkey: AccountId) -> Option<Vec<u8>> = None;
         get_mech_weight_delegate(netuid: u16, mecid: u8, hotkey: AccountId) -> Option<AccountId> = None;
@@ -288,7 +289,7 @@ apis! { at;
         // SDK 10 uses the second name.
         get_proxy_filters(proxy_types: Option<Vec<u8>>) -> Vec<ProxyFilterInfo> =
             proxies::filters(at.state, proxy_types.as_deref());
-        get_proxy_filter(proxy_type: Option<u8>) -> Vec<ProxyFilterInfo> =
+        #[Before(608)] get_proxy_filter(proxy_type: Option<u8>) -> Vec<ProxyFilterInfo> =
             proxies::filters(at.state, proxy_type.as_ref().map(std::slice::from_ref));
     }
     GammaRuntimeApi {

@@ -107,7 +107,7 @@ constants! { slot_ms, edition;
         MaxImmuneUidsPercentage = 80u8; SubtensorPalletId = PalletId(*b"subtensr");
         BurnAccountId = PalletId(*b"burntnsr"); InitialMaxEpochsPerBlock = NETWORK.max_epochs_per_block;
         // SDK 10 uses this name.
-        MaxEpochsPerBlock = NETWORK.max_epochs_per_block;
+        #[Before(608)] MaxEpochsPerBlock = NETWORK.max_epochs_per_block;
     }
     Utility { batched_calls_limit = 10_922_u32; }
     Multisig { DepositBase = 132_000_000_u64; DepositFactor = 32_000_000_u64; MaxSignatories = 100u32; }
@@ -141,7 +141,11 @@ constants! { slot_ms, edition;
         MaxTransientStorageSize = 1_048_576_u32; MaxDelegateDependencies = 32u32; UnsafeUnstableInterface = false;
         MaxDebugBufferLen = 2_097_152_u32; ApiVersion = 4u16;
     }
-    LimitOrders { MaxOrdersPerBatch = 100u32; PalletId = PalletId(*b"bt/limit"); LinkedOutputTtl = 604_800_000_u64; }
+    LimitOrders {
+        MaxOrdersPerBatch = 100u32; PalletId = PalletId(*b"bt/limit");
+        #[Before(608)] LinkedOutputTtl = 604_800_000_u64;
+        #[Since(608)] LinkedOutputTtl = 15_552_000_000_u64;
+    }
 }
 
 public_types! {

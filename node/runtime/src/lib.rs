@@ -18,6 +18,7 @@ mod extensions;
 mod fork;
 mod metadata;
 mod not_modelled;
+mod old_rules;
 mod params;
 mod proxies;
 mod storage;

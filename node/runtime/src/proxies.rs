@@ -61,24 +61,30 @@ pub(crate) fn announcements(at: &BlockState<'_>, delegate: AccountId) -> WithDep
     with_deposit(all.collect(), Deposit::ANNOUNCEMENTS)
 }
 
+/// Whether clients are told that a type is retired.
+fn is_deprecated(kind: ProxyType, edition: Edition) -> bool {
+    kind.is_deprecated() || (kind == ProxyType::GammaSpend && edition >= Edition::Runtime608)
+}
+
 /// All proxy types.
 pub(crate) fn types(edition: Edition) -> Vec<ProxyTypeInfo> {
     let info = |kind: ProxyType| ProxyTypeInfo {
         name: kind.name().into(),
         index: kind as u8,
-        deprecated: kind.is_deprecated(),
+        deprecated: is_deprecated(kind, edition),
     };
     ProxyType::all_in(edition).map(info).collect()
 }
 
 /// The filters of the types with these numbers, or of all types.
 pub(crate) fn filters(state: &dyn StateRead, numbers: Option<&[u8]>) -> Vec<ProxyFilterInfo> {
-    let wanted = ProxyType::all_in(Edition::of(state))
-        .filter(|kind| numbers.is_none_or(|all| all.contains(&(*kind as u8))));
+    let edition = Edition::of(state);
+    let wanted =
+        ProxyType::all_in(edition).filter(|kind| numbers.is_none_or(|all| all.contains(&(*kind as u8))));
     let info = |kind: ProxyType| ProxyFilterInfo {
         proxy_type: kind as u8,
         name: kind.name().into(),
-        deprecated: kind.is_deprecated(),
+        deprecated: is_deprecated(kind, edition),
         filter_mode: if kind == ProxyType::Any {
             FilterMode::AllowAll
         } else {

@@ -53,7 +53,7 @@ const REMOVED: [(&str, &str); 5] = [
     ("SubtensorModule", "NumRootClaim"),
 ];
 
-/// All items, indexed by the first [`PREFIX_BYTES`] bytes of their raw keys. No edition has two under one key.
+/// All items, indexed by the first [`PREFIX_BYTES`] bytes of their raw keys. An edition has at most one under each key.
 static ITEMS: LazyLock<BTreeMap<Vec<u8>, Vec<Item>>> = LazyLock::new(|| {
     let mut all = BTreeMap::<_, Vec<_>>::new();
     for item in items::all() {
@@ -77,7 +77,7 @@ pub(super) fn raw_prefix(pallet: &str, name: &str) -> Vec<u8> {
 /// The raw key of a value. `parts` are the encoded parts of the key, without their hashes.
 pub(super) fn raw_key(pallet: &str, name: &str, mut parts: &[u8]) -> Vec<u8> {
     let mut raw = raw_prefix(pallet, name);
-    let item = ITEMS.get(&raw).and_then(|items| items.last());
+    let item = ITEMS.get(&raw).and_then(|items| items.first());
     debug_assert!(item.is_some(), "{pallet}.{name} is not declared");
 
     for part in item.into_iter().flat_map(|item| &item.parts) {

@@ -59,7 +59,11 @@ pub(super) fn summary(state: &dyn StateRead, hotkey: AccountId) -> BasketSummary
 /// The baskets that have shares.
 pub(super) fn summaries(state: &dyn StateRead) -> Vec<BasketSummary> {
     let active = baskets::baskets(state).into_iter().filter(|(_, basket)| basket.shares > 0);
-    active.map(|(hotkey, _)| summary(state, hotkey)).collect()
+    let mut hotkeys = Vec::from_iter(active.map(|(hotkey, _)| hotkey));
+    if !crate::old_rules::apply(state) {
+        hotkeys = super::stakes::in_storage_order(hotkeys);
+    }
+    hotkeys.into_iter().map(|hotkey| summary(state, hotkey)).collect()
 }
 
 /// The netuid, the alpha and the value of each holding.

@@ -1,14 +1,17 @@
 //! The runtime APIs about stakes, delegates, locks and trades.
 //!
 //! Rules:
-//! 1. Locks, trade costs and subnet costs are computed for the next block, because that is the earliest block in which
-//!    a client's transaction can run.
+//! 1. Locks and the costs of trades and subnets are computed for the queried block.
 //! 2. A delegate is a hotkey with a take. Its return is computed from its last emission on each subnet, with alpha
 //!    counted as TAO. Delegates are listed in the order of their storage keys (matches subtensor).
 //! 3. A stake's `emission` is what the last epoch paid to all stakers of its hotkey together (matches subtensor).
 
 use super::types::structure;
-use crate::{ApiError, BlockState, storage::types::LockState};
+use crate::{
+    ApiError, BlockState,
+    old_rules::{self, height_of_answers},
+    storage::types::LockState,
+};
 use blake2::{Blake2b, Digest, digest::consts::U16};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
@@ -161,21 +164,21 @@ pub(super) fn availability(
 
 /// The lock of a coldkey on a subnet.
 pub(super) fn lock(at: &BlockState<'_>, coldkey: &AccountId, netuid: u16) -> Option<LockState> {
-    let (_, lock) = locks::lock_at(at.state, netuid, coldkey, at.next_height())?;
+    let (_, lock) = locks::lock_at(at.state, netuid, coldkey, height_of_answers(at))?;
     Some(lock.into())
 }
 
 /// The conviction of a hotkey on a subnet.
 pub(super) fn conviction(at: &BlockState<'_>, hotkey: &AccountId, netuid: u16) -> FixedU128 {
-    let all = locks::convictions(at.state, netuid, at.next_height());
+    let all = locks::convictions(at.state, netuid, height_of_answers(at));
     FixedU128 { bits: all.get(hotkey).map_or(0, |conviction| conviction.to_bits()) }
 }
 
-/// The hotkey with the highest conviction on a subnet; `None` if no hotkey has any conviction.
+/// The hotkey with the highest conviction on a subnet; `None` if there is no lock.
 pub(super) fn most_convicted(at: &BlockState<'_>, netuid: u16) -> Option<AccountId> {
-    let all = locks::convictions(at.state, netuid, at.next_height()).into_iter();
-    let positive = all.filter(|(_, conviction)| *conviction > U64F64::ZERO);
-    positive.max_by_key(|(_, conviction)| *conviction).map(|(hotkey, _)| hotkey)
+    let all = locks::convictions(at.state, netuid, height_of_answers(at)).into_iter();
+    let counted = all.filter(|(_, conviction)| *conviction > U64F64::ZERO || !old_rules::apply(at.state));
+    counted.max_by_key(|(_, conviction)| *conviction).map(|(hotkey, _)| hotkey)
 }
 
 /// A delegate with its nominators.
@@ -195,8 +198,8 @@ pub(super) fn delegates(at: &BlockState<'_>) -> Vec<DelegateInfo> {
     in_storage_order(hotkeys.collect()).iter().filter_map(|hotkey| delegate(at, hotkey)).collect()
 }
 
-/// Sorts hotkeys as subtensor's storage item `Delegates` does: by the hash with which its keys begin.
-fn in_storage_order(mut hotkeys: Vec<AccountId>) -> Vec<AccountId> {
+/// Sorts hotkeys as subtensor's storage does: by the hash with which their keys begin.
+pub(super) fn in_storage_order(mut hotkeys: Vec<AccountId>) -> Vec<AccountId> {
     hotkeys.sort_by_cached_key(|hotkey| Blake2b::<U16>::digest(hotkey.0));
     hotkeys
 }
@@ -312,11 +315,16 @@ pub(super) fn weakest_subnet(at: &BlockState<'_>) -> Option<u16> {
         all.filter(|(netuid, _)| *netuid != subnets::ROOT && !subnets::is_dissolving(at.state, *netuid));
     let live: Vec<SubnetSlot> = live.map(slot).collect();
 
-    subnet_to_prune(&live, at.next_height(), params::network(at.state).network_immunity_period)
+    subnet_to_prune(&live, height_of_answers(at), params::network(at.state).network_immunity_period)
 }
 
 /// The fee of the subnet's pool for a trade of this amount.
 pub(super) fn fee(at: &BlockState<'_>, netuid: u16, amount: u64) -> u64 {
+    let has_pool = netuid != subnets::ROOT && subnets::exists(at.state, netuid);
+    if !has_pool && !old_rules::apply(at.state) {
+        return 0;
+    }
+
     let rate = u128::from(params::subnet(at.state, netuid).fee_rate);
     u64::try_from(u128::from(amount) * rate / u128::from(u16::MAX)).unwrap_or(amount)
 }

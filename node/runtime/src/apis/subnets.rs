@@ -6,8 +6,8 @@
 //! 2. The stake of a neuron includes what its parents lend to it, and excludes what it lends to its children.
 //!
 //! Deviations:
-//! - Rank, trust and pruning score are lists of zeros, where subtensor has empty lists. They are remnants of an earlier
-//!   consensus, and no rule reads them.
+//! - Before runtime 608, rank, trust and pruning score are lists of zeros, where subtensor has empty lists. They are
+//!   remnants of an earlier consensus, and no rule reads them.
 //! - Under runtime 425, `pow_registration_allowed` shows the setting of the whole network, although only some subnets
 //!   accept registration by proof of work.
 //! - The next epoch of root is the next multiple of its tempo. Subtensor names a past block instead. The official tests
@@ -22,11 +22,11 @@
 //! - `hyperparams!` lists the values that are returned with their names.
 //!
 //! A new value needs a row in `values!`, and its name in each structure that has it. The structures are part of the
-//! metadata, so changing one needs a new `SPEC_VERSION` (see `metadata.rs`).
+//! metadata, so changing one needs a new spec version (see `metadata.rs`).
 
 use super::types::{AxonInfo, ChainIdentityV2, source, structure, structures, values};
 use crate::{
-    BlockState,
+    BlockState, old_rules,
     storage::{
         miners::allows_work,
         types::{Registration, subnet_identity},
@@ -34,8 +34,9 @@ use crate::{
 };
 use std::collections::BTreeMap;
 use taonet_chain::{
-    AccountId,
+    AccountId, availability,
     extrinsic::{
+        Edition,
         codec::{Compact, Encode},
         types::{FixedI128, FixedU128, SubnetIdentityV3, public::I32F32},
     },
@@ -99,7 +100,11 @@ impl<'a> Subnet<'a> {
         let clock = self.current.clock;
         let tempo = u64::from(self.params.tempo);
         let passed = self.height.saturating_sub(clock.last_epoch_block).checked_rem(tempo)?;
-        let due = self.height.saturating_add(tempo.saturating_sub(passed));
+        let due = if self.netuid == subnets::ROOT || old_rules::apply(self.state) {
+            self.height.saturating_add(tempo.saturating_sub(passed))
+        } else {
+            clock.last_epoch_block.saturating_add(tempo)
+        };
 
         // An epoch that is already scheduled may come before the regular one. 0 means that none is scheduled.
         Some(if clock.pending_epoch_at == 0 { due } else { due.min(clock.pending_epoch_at) })
@@ -142,8 +147,9 @@ impl<'a> Subnet<'a> {
         })
     }
 
-    fn zeros(&self) -> Vec<Compact<u16>> {
-        self.per_neuron(|_| Compact(0))
+    /// A list that subtensor no longer computes.
+    fn retired_list(&self) -> Vec<Compact<u16>> {
+        if old_rules::apply(self.state) { self.per_neuron(|_| Compact(0)) } else { Vec::new() }
     }
 
     pub(super) fn coldkey(&self, hotkey: &AccountId) -> AccountId {
@@ -155,8 +161,12 @@ impl<'a> Subnet<'a> {
     }
 
     /// What the hotkeys of this subnet last earned on every subnet: one row per subnet, one column per hotkey.
+    /// Subtensor no longer records this, so since runtime 608 all are 0.
     fn last_emissions(&self) -> Vec<Vec<Compact<u64>>> {
         let row_of = |netuid| {
+            if !old_rules::apply(self.state) {
+                return self.per_neuron(|_| Compact(0));
+            }
             let hotkeys = neurons::neurons(self.state, netuid).into_iter().map(|neuron| neuron.hotkey);
             let earned: BTreeMap<_, _> = hotkeys.zip(epochs::emission(self.state, netuid)).collect();
             self.per_neuron(|hotkey| Compact(earned.get(hotkey).copied().unwrap_or_default()))
@@ -259,6 +269,10 @@ values! {
     bonds_reset_enabled: bool = self.params.bonds_reset_enabled;
     user_liquidity_enabled: bool = false;
     owner_cut_enabled: bool = self.params.owner_cut_enabled && emission::split(self.state, self.netuid).owner > 0;
+    owner_emission: Compact<u64> = emission::split(self.state, self.netuid).owner;
+    validator_emission: Compact<u64> = emission::split(self.state, self.netuid).validator;
+    miner_emission: Compact<u64> = emission::split(self.state, self.netuid).miner;
+    gamma_enabled: bool = false;
     owner_cut_auto_lock_enabled: bool = self.params.owner_cut_auto_lock;
     min_childkey_take: Compact<u16> = children::min_take(self.state, self.netuid);
     scaling_law_power: Compact<u16> = self.params.scaling_law_power;
@@ -272,14 +286,14 @@ values! {
     axons: Vec<AxonInfo> = self.per_neuron(|hotkey| self.axon(hotkey));
     active: Vec<bool> = self.vectors.active.clone();
     validator_permit: Vec<bool> = self.vectors.permits.clone();
-    pruning_score: Vec<Compact<u16>> = self.zeros();
+    pruning_score: Vec<Compact<u16>> = self.retired_list();
     last_update: Vec<Compact<u64>> = compact(&epochs::last_update(self.state, self.index));
     emission: Vec<Compact<u64>> = compact(&self.vectors.emission);
     dividends: Vec<Compact<u16>> = compact(&self.vectors.dividends);
     incentives: Vec<Compact<u16>> = compact(&epochs::incentive(self.state, self.index));
     consensus: Vec<Compact<u16>> = compact(&self.vectors.consensus);
-    trust: Vec<Compact<u16>> = self.zeros();
-    rank: Vec<Compact<u16>> = self.zeros();
+    trust: Vec<Compact<u16>> = self.retired_list();
+    rank: Vec<Compact<u16>> = self.retired_list();
     block_at_registration: Vec<Compact<u64>> =
         self.neurons.iter().map(|neuron| Compact(neuron.registered_at)).collect::<Vec<_>>();
     alpha_stake: Vec<Compact<u64>> =
@@ -324,8 +338,7 @@ macro_rules! metagraphs {
 
         impl SelectiveMetagraph {
             pub(super) fn new(subnet: &Subnet<'_>, indexes: &[u16]) -> SelectiveMetagraph {
-                // Each call of `is_chosen` moves on to the next position. Position 0 is the netuid, which is always
-                // present.
+                // Each call of `is_chosen` moves on to the next position. Position 0 is the netuid.
                 let mut index = 0;
                 let mut is_chosen = || {
                     index += 1;
@@ -356,6 +369,15 @@ metagraphs! {
     total_stake tao_dividends_per_hotkey alpha_dividends_per_hotkey;
     validators commitments;
     collateral_locked collateral_min collateral_earned
+}
+
+impl SelectiveMetagraph {
+    /// Like `new`, but as in subtensor's method for a whole subnet, the netuid is 0 unless it is chosen.
+    pub(super) fn of_subnet(subnet: &Subnet<'_>, indexes: &[u16]) -> SelectiveMetagraph {
+        let has_netuid = indexes.contains(&0) || old_rules::apply(subnet.state);
+        let netuid = Compact(if has_netuid { subnet.netuid } else { 0 });
+        SelectiveMetagraph { netuid, ..SelectiveMetagraph::new(subnet, indexes) }
+    }
 }
 
 structures! { of_subnet: Subnet;
@@ -420,13 +442,17 @@ taonet_chain::public_types! {
 
 /// Lists the hyperparameters that `get_subnet_hyperparams_v3` returns, grouped by their variant of `HyperparamValue`.
 macro_rules! hyperparams {
-    ($($kind:ident: $($name:ident)*;)*) => {
+    ($($(#[$bound:ident($runtime:literal)])? $kind:ident: $($name:ident)*;)*) => {
         impl From<Subnet<'_>> for Vec<HyperparamEntry> {
             fn from(subnet: Subnet<'_>) -> Vec<HyperparamEntry> {
-                vec![$($(HyperparamEntry {
-                    name: stringify!($name).into(),
-                    value: HyperparamValue::$kind(subnet.$name()),
-                }),*),*]
+                let mut entries = Vec::new();
+                $(if Edition::of(subnet.state).has(availability!($($bound $runtime)?)) {
+                    entries.extend([$(HyperparamEntry {
+                        name: stringify!($name).into(),
+                        value: HyperparamValue::$kind(subnet.$name()),
+                    }),*]);
+                })*
+                entries
             }
         }
     };
@@ -443,4 +469,6 @@ hyperparams! {
     I32F32: alpha_sigmoid_steepness;
     Bool: registration_allowed commit_reveal_weights_enabled liquid_alpha_enabled subnet_is_active transfers_enabled
         bonds_reset_enabled user_liquidity_enabled owner_cut_enabled owner_cut_auto_lock_enabled;
+    #[Since(608)] U64: owner_emission validator_emission miner_emission;
+    #[Since(608)] Bool: gamma_enabled;
 }

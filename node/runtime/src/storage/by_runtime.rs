@@ -4,12 +4,43 @@
 //! runtime are computed here.
 
 use super::readers::non_empty;
-use crate::BlockState;
+use super::types::LockState;
+use crate::{BlockState, old_rules};
 use taonet_chain::{
     AccountId,
-    ledger::{added_params::runtime, baskets, issuance::issuance, keys, stakes, subnets},
+    ledger::{added_params::runtime, baskets, issuance::issuance, keys, locks, stakes, subnets},
 };
 use taonet_subnets::amount::Tao;
+
+/// The keys of `System.Account`. Runtimes 425 and 495 list only the accounts that have free TAO.
+pub(super) fn accounts(at: &BlockState<'_>, (): ()) -> Vec<AccountId> {
+    let mut all = keys::BALANCES.list(at.state, &());
+    if !old_rules::apply(at.state) {
+        all.extend(keys::NONCES.list(at.state, &()));
+        all.extend(keys::RESERVED.list(at.state, &()));
+    }
+    all
+}
+
+/// The hotkeys of a subnet that may have a sum of locks.
+pub(super) fn hotkeys_with_locks(at: &BlockState<'_>, netuid: u16) -> Vec<AccountId> {
+    let others = keys::HOTKEY_LOCKS.list(at.state, &netuid).into_iter().map(|(_, hotkey, _)| hotkey);
+    others.chain(owner_hotkey(at, netuid)).collect()
+}
+
+/// `HotkeyLock` or `DecayingHotkeyLock`. Runtimes 425 and 495 have the owner hotkey's sums in other items.
+pub(super) fn lock_sum(
+    at: &BlockState<'_>,
+    (netuid, hotkey): (u16, AccountId),
+    perpetual: bool,
+) -> Option<LockState> {
+    let is_of_owner = owner_hotkey(at, netuid) == Some(hotkey) && !old_rules::apply(at.state);
+    locks::lock_sum(at.state, netuid, (!is_of_owner).then_some(&hotkey), perpetual).map(LockState::from)
+}
+
+fn owner_hotkey(at: &BlockState<'_>, netuid: u16) -> Option<AccountId> {
+    subnets::subnet(at.state, netuid)?.owner_hotkey
+}
 
 /// `TotalStake`: the TAO of all pools and of root. Under runtime 425, it also has the fees of all buys.
 pub(super) fn stake(at: &BlockState<'_>, (): ()) -> Option<u64> {

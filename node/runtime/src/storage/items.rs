@@ -67,26 +67,22 @@ use taonet_chain::{
         records::{coldkey_lineage, hotkey_lineage, staker_dividends},
         stakes, subnets, suspension, swaps, voting_power, work,
     },
-    params::{Param, ParamId, Scope, SubnetParams, runtimes::Runtime},
+    params::{NetworkParams, Param, ParamId, Scope, SubnetParams, runtimes::Runtime},
 };
 use taonet_node::substrate::public_key;
 use taonet_subnets::{
-    amount::Alpha,
+    amount::{Alpha, RAO_PER_TAO},
+    emission::split::Split,
     pool::{Mechanism, QuoteWeight},
 };
 
 /// The account that means "no account".
 const NOBODY: AccountId = AccountId([0; 32]);
 
-/// All items: those of the table below, and one for each parameter that names an item which is not in the table.
-pub(super) fn all() -> Vec<Item> {
-    let mut all = Vec::from_iter(DECLARED.iter().map(|item| item()));
-    for derived in Param::all().filter_map(of_param) {
-        if all.iter().all(|item| (item.pallet, item.entry.name) != (derived.pallet, derived.entry.name)) {
-            all.push(derived);
-        }
-    }
-    all
+/// All items: those of the table below, and then one for each parameter that names an item. Of several with one name,
+/// an edition has the first that its runtime has.
+pub(super) fn all() -> impl Iterator<Item = Item> {
+    DECLARED.iter().map(|item| item()).chain(Param::all().filter_map(of_param))
 }
 
 /// The storage item of a parameter; `None` if it has none.
@@ -131,7 +127,7 @@ macro_rules! items {
 
 items! {
     System {
-        Account[B all_of(keys::BALANCES)] = Some(AccountInfo::new(0, 0, 0)), account;
+        Account[B by_runtime::accounts] = Some(AccountInfo::new(0, 0, 0)), account;
         Number[] = Some(0), |at, ()| Some(block_number(at.height));
         Events[] = Some(Vec::<EventRecord>::new()), |at, ()| Some(events::of_block(at, None));
         BlockHash[T recent_blocks] = Some(Hash::ZERO), recent_hash;
@@ -235,16 +231,14 @@ items! {
         TotalNetworks[] = Some(0), |at, ()| u16::try_from(netuids(at, ()).len()).ok();
         TotalIssuance[] = Some(0), |at, ()| Some(issuance(at.state).total.units());
         TotalStake[] = Some(0), by_runtime::stake;
-        BlockEmission[] = Some(0), by_runtime::block_emission;
-        NetworkLastLockCost[] = Some(0), |at, ()| Some(subnets::creation(at.state).last_lock.units());
-        ColdkeySwapAnnouncementDelay[] = Some(0), of_network(|params| block_number(params.coldkey_swap_delay));
-        ColdkeySwapReannouncementDelay[] = Some(0),
-            of_network(|params| block_number(params.coldkey_swap_reannounce_delay));
+        #[Since(608)] BlockEmission[] = Some(RAO_PER_TAO), by_runtime::block_emission;
+        #[Since(608)] NetworkLastLockCost[] = Some(NetworkParams::DEFAULT.network_min_lock), readers::last_lock_cost;
         CommitRevealWeightsVersion[] = Some(COMMIT_REVEAL_VERSION), no_value::<(), u16>;
         DissolveCleanupQueue[] = Some(Vec::new()), |at, ()| Some(keys::DISSOLUTIONS.list(at.state, &()));
         LastRateLimitedBlock[I rate_limit_keys] = Some(0), last_rate_limited;
         EmissionGateBar[] = Some(FixedU128 { bits: 0 }), emission::bar;
-        SubnetEmissionWeights[I netuids] = None, emission::split;
+        #[Since(608)]
+        SubnetEmissionWeights[I netuids] = Some(BoundedVec(Split::DEFAULT.parts().to_vec())), emission::split;
         SubnetCreatedViaLease[I netuids] = Some(false), no_value::<u16, bool>;
         SubnetOwnerCutAccrued[I netuids] = Some(0), emission::owner_cut_accrued;
         MinActivityCutoff[] = Some(360), no_value::<(), u16>;
@@ -458,13 +452,9 @@ items! {
             |at, (netuid, hotkey, coldkey)| (locks::lock(at.state, netuid, &coldkey)?.0 == hotkey).then_some(());
         DecayingLock[B all_second_of(keys::PERPETUAL_LOCKS), I netuids] = None,
             |at, (coldkey, netuid)| locks::is_perpetual(at.state, netuid, &coldkey).then_some(false);
-        HotkeyLock[I netuids, B middle_of(keys::HOTKEY_LOCKS)] = None,
-            |at, (netuid, hotkey)| locks::lock_sum(at.state, netuid, Some(&hotkey), true).map(LockState::from);
-        DecayingHotkeyLock[I netuids, B middle_of(keys::HOTKEY_LOCKS)] = None,
-            |at, (netuid, hotkey)| locks::lock_sum(at.state, netuid, Some(&hotkey), false).map(LockState::from);
-        OwnerLock[I netuids] = None, |at, netuid| locks::lock_sum(at.state, netuid, None, true).map(LockState::from);
-        DecayingOwnerLock[I netuids] = None,
-            |at, netuid| locks::lock_sum(at.state, netuid, None, false).map(LockState::from);
+        HotkeyLock[I netuids, B by_runtime::hotkeys_with_locks] = None, |at, key| by_runtime::lock_sum(at, key, true);
+        DecayingHotkeyLock[I netuids, B by_runtime::hotkeys_with_locks] = None,
+            |at, key| by_runtime::lock_sum(at, key, false);
         AccountFlags[B all_of(keys::ACCEPT_LOCKED_ALPHA)] = Some(0),
             |at, coldkey| locks::accepts_locked_alpha(at.state, &coldkey).then_some(1u128);
         AssociatedEvmAddress[T netuids, T uids] = None, |at, (netuid, uid)| {
@@ -479,5 +469,18 @@ items! {
             |at, netuid| voting_power::of_subnet(at.state, netuid).map(|_| true);
         VotingPowerDisableAtBlock[I netuids] = Some(0),
             |at, netuid| voting_power::of_subnet(at.state, netuid)?.disable_at;
+
+        // What runtimes 425 and 495 have with other defaults, or in addition.
+        #[Before(608)] BlockEmission[] = Some(0), by_runtime::block_emission;
+        #[Before(608)] NetworkLastLockCost[] = Some(0), readers::last_lock_cost;
+        #[Before(608)] SubnetEmissionWeights[I netuids] = None, emission::split;
+        #[Before(608)] ColdkeySwapAnnouncementDelay[] = Some(0),
+            of_network(|params| block_number(params.coldkey_swap_delay));
+        #[Before(608)] ColdkeySwapReannouncementDelay[] = Some(0),
+            of_network(|params| block_number(params.coldkey_swap_reannounce_delay));
+        #[Before(608)] OwnerLock[I netuids] = None,
+            |at, netuid| locks::lock_sum(at.state, netuid, None, true).map(LockState::from);
+        #[Before(608)] DecayingOwnerLock[I netuids] = None,
+            |at, netuid| locks::lock_sum(at.state, netuid, None, false).map(LockState::from);
     }
 }

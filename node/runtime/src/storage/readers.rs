@@ -165,6 +165,11 @@ pub(super) fn account(at: &BlockState<'_>, account: AccountId) -> Option<Account
         .then(|| AccountInfo::new(nonce, balance.units(), reserved))
 }
 
+/// What the last subnet has cost.
+pub(super) fn last_lock_cost(at: &BlockState<'_>, (): ()) -> Option<u64> {
+    Some(subnets::creation(at.state).last_lock.units())
+}
+
 pub(super) fn neuron(at: &BlockState<'_>, netuid: u16, uid: u16) -> Option<Neuron> {
     neurons::neurons(at.state, netuid).get(usize::from(uid)).copied()
 }
