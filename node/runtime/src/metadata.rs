@@ -67,7 +67,7 @@ pub(super) fn metadata_at(at: &BlockState<'_>, version: u32) -> Option<Vec<u8>> 
 }
 
 /// The metadata in version 14 or 15. Each result is computed once.
-fn cached(version: u32, slot_ms: u64, edition: Edition) -> Option<Vec<u8>> {
+pub(super) fn cached(version: u32, slot_ms: u64, edition: Edition) -> Option<Vec<u8>> {
     type Key = (u32, u64, Edition);
     static CACHE: Mutex<BTreeMap<Key, Vec<u8>>> = Mutex::new(BTreeMap::new());
 

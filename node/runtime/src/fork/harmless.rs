@@ -2,14 +2,18 @@
 //! of other unknown items, but not of these.
 
 /// The names, without the pallet `SubtensorModule`. A final `*` stands for any text.
-const HARMLESS: [&str; 6] = [
+const HARMLESS: [&str; 7] = [
     // Migrations.
     "AlphaMapLastKey AlphaV2MapLastKey HasMigrationRun Swap.HasMigrationRun",
     // Indices, cursors, and records of the past.
     "AlphaAssets.AlphaRecycled AutoStakeDestinationColdkeys ColdkeyGammaHotkeys Commitments.TimelockRevealCursor \
-     LoadedEmission StakingColdkeys UsedWork",
-    // Limits of transactions.
-    "BasketRows* BasketTrade* StakeMoveCooldownUntil SubnetFastMovingPrice TransactionKeyLastBlock",
+     LastOwnerHotkey* LoadedEmission StakingColdkeys UsedWork",
+    // Records of net flow, of the stakers' yield, and of what was burned or recycled.
+    "FlowNet FlowNetLast MinerBurnedAuto* PendingPoolLiquidityTax StakerYieldHalfLifeBlocks SubnetCumulativeTaoEmission \
+     SubnetStakerYield* TaoBurned* TaoRecycled* TotalTaoRecycled",
+    // Limits and fees of transactions. The fast price also decides when a basket settles, but not what it gets.
+    "BasketLiveAlpha BasketRows* BasketSell* BasketTrade* StakeMoveCooldownUntil SubnetBasketLiveAlpha \
+     SubnetBasketSellRate SubnetFastMovingPrice TransactionFeeParameters.* TransactionKeyLastBlock",
     // Keys, and who may act for them.
     "ColdkeySwap* HashedAccounts.* HotkeyDisassociatedAt HotkeySwapBasketCredits MechWeightDelegate* PqKeys.* \
      SubnetLeaseTerminationHotkey",

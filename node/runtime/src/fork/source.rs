@@ -23,7 +23,7 @@
 //! succeeds, apart from the unreadable values of other subnets.
 
 use super::{effect::Effect, harmless::is_harmless, schema::Schema};
-use crate::{ApiError, metadata::metadata, storage};
+use crate::{ApiError, metadata::cached, storage};
 use std::{
     cell::{Cell, RefCell},
     collections::{BTreeMap, BTreeSet},
@@ -33,7 +33,10 @@ use std::{
 use taonet_api::ErrorName;
 use taonet_chain::{
     Code, Genesis, Timing,
-    extrinsic::codec::{Decode, DecodeAll, Encode},
+    extrinsic::{
+        Edition,
+        codec::{Decode, DecodeAll, Encode},
+    },
     params::{ROOT, runtimes::Runtime},
 };
 
@@ -64,8 +67,8 @@ pub(super) struct Note {
 pub(super) struct Source {
     spec_version: u32,
     schema: Schema,
-    /// The schema of this program.
-    own: Schema,
+    /// The schemas of this program: that of the first runtime, and that of the newest.
+    own: [Schema; 2],
     /// The values that have been fetched, by their raw keys.
     pub(super) values: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
     /// The keys that were requested but are not fetched yet.
@@ -90,9 +93,11 @@ fn full_name(name: &str) -> String {
 }
 
 fn incompatible(sentence: String) -> ApiError {
-    let remedy =
-        "The source network's runtime is too old or too new; update taonet, or fork a compatible network.";
-    ApiError::named(Code::Unknown, ErrorName::OtherForm, sentence, remedy)
+    let remedy = format!(
+        "The source network's runtime is too old or too new. The newest runtime that taonet knows is {}.",
+        Runtime::NEWEST.number
+    );
+    ApiError::named(Code::Unknown, ErrorName::OtherForm, sentence, &remedy)
 }
 
 impl Source {
@@ -105,7 +110,8 @@ impl Source {
         };
 
         let schema = read(encoded_metadata)?;
-        let own = read(&metadata(14, Timing::DEV.slot_ms).unwrap_or_default())?;
+        let own_of = |edition| read(&cached(14, Timing::DEV.slot_ms, edition).unwrap_or_default());
+        let own = [own_of(Edition::Short)?, own_of(Edition::Runtime608)?];
 
         Ok(Source {
             spec_version,
@@ -157,7 +163,7 @@ impl Source {
 
     /// Whether an item that the fork can do without can be read. Adds a note if the source has it with another type.
     pub(super) fn has_optional(&self, name: &str) -> bool {
-        let Some(difference) = self.own.difference(&self.schema, &full_name(name)) else { return true };
+        let Some(difference) = self.difference(&full_name(name)) else { return true };
         if self.has(name) {
             self.note(
                 ROOT,
@@ -168,6 +174,13 @@ impl Source {
         false
     }
 
+    /// How the source's item differs from this program's, as the end of a sentence; `None` if it does not.
+    fn difference(&self, name: &str) -> Option<&'static str> {
+        let [first, newest] = &self.own;
+        let own = if newest.has(name) { newest } else { first };
+        own.difference(&self.schema, name)
+    }
+
     /// Whether the source has an item.
     pub(super) fn has(&self, name: &str) -> bool {
         self.schema.has(&full_name(name))
@@ -176,14 +189,14 @@ impl Source {
     /// The source's pallets, and the items of its economy, that this program does not know and that may matter.
     pub(super) fn unknown(&self) -> Vec<String> {
         let pallet_of = |name: &str| name.split('.').next().unwrap_or_default().to_owned();
-        let pallets: BTreeSet<String> = self.own.names().map(pallet_of).collect();
+        let pallets: BTreeSet<String> = self.own.iter().flat_map(Schema::names).map(pallet_of).collect();
         // The names come from another node and are shown to the user.
         let is_printable =
             |name: &&str| name.len() <= 128 && name.bytes().all(|byte| byte.is_ascii_graphic());
 
         let mut unknown = BTreeSet::new();
         for name in self.schema.names().filter(is_printable) {
-            if self.own.has(name) || is_harmless(name) {
+            if self.own.iter().any(|own| own.has(name)) || is_harmless(name) {
                 continue;
             }
 
@@ -207,7 +220,7 @@ impl Source {
     pub(super) fn check_age(&self) -> Result<(), ApiError> {
         let version = self.spec_version;
         let wrong = self.differences().join("; ");
-        if wrong.is_empty() || self.is_taonet() || version >= Runtime::LATEST.number.into() {
+        if wrong.is_empty() || self.is_taonet() || version >= Runtime::NEWEST.number.into() {
             return Ok(());
         }
 
@@ -325,7 +338,7 @@ impl Source {
 
     fn stored_at(&self, name: &str, key: &[u8]) -> Option<Option<&[u8]>> {
         // An item that differs from taonet's declaration is not read. `check` reports it.
-        let difference = || self.own.difference(&self.schema, name);
+        let difference = || self.difference(name);
         if self.used.borrow_mut().entry(name.to_owned()).or_insert_with(difference).is_some() {
             return None;
         }

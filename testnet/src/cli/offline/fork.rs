@@ -273,12 +273,12 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
     };
 
     let source = record.source_runtime;
-    let latest = Runtime::LATEST.number;
+    let newest = Runtime::NEWEST.number;
     let mut sentences = Vec::new();
-    let is_newer = source > latest.into() && !Runtime::LATEST.has_rules_of(source);
+    let is_newer = source > newest.into() && !Runtime::NEWEST.has_rules_of(source);
     if !genesis.runtime().has_rules_of(source) {
         let newer = if is_newer {
-            format!(", but taonet only supports runtimes up to {latest}")
+            format!(", but taonet only supports runtimes up to {newest}")
         } else {
             String::new()
         };

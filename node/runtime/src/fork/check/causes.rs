@@ -137,13 +137,15 @@ fn other_runtime(replay: &Replay, theirs: u32) -> Option<String> {
         return None;
     }
 
-    let (age, hint) = if theirs > Runtime::LATEST.number.into() {
-        ("a newer runtime", " Update taonet.")
-    } else {
-        ("another runtime", "")
-    };
     let number = own.number;
-    Some(format!("The source ran {age} ({theirs}), but the fork follows runtime {number}.{hint}"))
+    Some(if theirs > Runtime::NEWEST.number.into() {
+        format!(
+            "The source ran a newer runtime ({theirs}), but the fork follows runtime {number}, the newest that \
+             taonet knows."
+        )
+    } else {
+        format!("The source ran another runtime ({theirs}), but the fork follows runtime {number}.")
+    })
 }
 
 /// The cause that is always possible, and so comes last: the source has a rule that the fork lacks.
