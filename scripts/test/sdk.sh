@@ -31,13 +31,17 @@ install() {
     once "$cache/$name" "$*" pip_install "$cache/$name" "$@"
 }
 
-# Installs the SDK that the template pins, and the metadata of runtime 461 from its source package.
+# Installs the SDK that the template pins.
+pins=testnet/templates/sdk/requirements.txt
 install_newest() {
-    pins=testnet/templates/sdk/requirements.txt
-    newest=$(sed -n 's/^bittensor==//p' $pins)
     # shellcheck disable=SC2046 # a list of packages
     install sdk-11 $(cat $pins) pytest==8.3.5
+}
+
+# Adds the metadata of runtime 461 from its source package, with which tests imitate an older subtensor.
+install_recorded_metadata() {
     [ ! -s "$cache/sdk-11/golden.json" ] || return 0
+    newest=$(sed -n 's/^bittensor==//p' $pins)
     "$cache/sdk-11/bin/pip" download --quiet --disable-pip-version-check --retries 3 --timeout 60 --no-deps \
         --no-binary bittensor --dest "$home" "bittensor==$newest" >&2 &&
         tar -xzOf "$home/bittensor-$newest.tar.gz" "bittensor-$newest/tests/fixtures/golden.json" \
@@ -94,6 +98,7 @@ for tool in 9 10 11 11.3.0 btcli turbobt older subxt javascript; do
         run sdk-10 test_port.py test_origins.py test_reads_10.py test_events.py ;;
     11)
         install_newest
+        install_recorded_metadata
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
             test_fork.py test_fork_extremes.py test_subnet.py test_miners.py test_baskets_11.py test_faults.py
         run sdk-11 test_timelocks.py test_shim.py test_closing_11.py test_guard.py

@@ -120,7 +120,10 @@ constants! { slot_ms, edition;
     }
     Commitments { MaxFields = 3u32; InitialDeposit = 0u64; FieldDeposit = 0u64; }
     SafeMode {
-        EnterDuration = block_number(NETWORK.safe_mode_duration); ExtendDuration = 0u32;
+        #[Before(608)] EnterDuration = block_number(NETWORK.safe_mode_duration);
+        // This is the duration for an account that pays a deposit, which no account can.
+        #[Since(608)] EnterDuration = 0u32;
+        ExtendDuration = 0u32;
         EnterDepositAmount = None::<u64>; ExtendDepositAmount = None::<u64>; ReleaseDelay = None::<u32>;
     }
     Drand { UnsignedPriority = 1_048_576_u64; HttpFetchTimeout = 1_000_u64; }

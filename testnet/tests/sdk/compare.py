@@ -3,9 +3,8 @@
 Rules:
 1. Every call, storage item, constant, runtime API method and event is *served* or *left out*. What is left out belongs
    to a group of not-modelled.ini, which gives the reason. Any other item is *unexplained*, and the exit code is 1.
-2. The SDK has no table of events. They come from the metadata in the SDK's source package, which is that of a local
-   network of runtime 461. So the shapes of newer items are not checked.
-3. An item *differs* if that metadata gives it other numbers, fields, types or defaults. The exit code is then 1 too.
+2. The SDK has no table of events, so they come from taonet's own metadata.
+3. Only names are compared. The suite `lockstep` compares the declarations with those of the compiled runtime.
 """
 
 from __future__ import annotations
@@ -35,23 +34,15 @@ START, END = "<!-- compared -->\n", "<!-- end of compared -->\n"
 GROUPS = configparser.ConfigParser(interpolation=None)
 GROUPS.read(Path(__file__).with_name("not-modelled.ini"), encoding="utf-8")
 
-#: The served storage items whose defaults are not those of the recorded metadata.
-OTHER_DEFAULTS = {
-    # The recorded network has fast blocks.
-    *("MaxEpochsPerBlock", "PendingChildKeyCooldown", "Tempo", "TxChildkeyTakeRateLimit"),
-    # They always have a value, so no client uses the default.
-    *("BaseFee.BaseFeePerGas", "BlockEmission", "NetworkLastLockCost"),
-    *("ColdkeySwapAnnouncementDelay", "ColdkeySwapReannouncementDelay"),
-    # docs/spec/compared.md explains these.
-    *("MaxDifficulty", "NetworkPowRegistrationAllowed"),
-}
+#: The newest runtime, which the SDK is compared with.
+RUNTIME = "608"
 
 
 @dataclass
 class Row:
     kind: str
     name: str
-    #: `served`, `left out`, `unexplained` or `differs`.
+    #: `served`, `left out` or `unexplained`.
     status: str
     in_metadata: bool
     group: str | None
@@ -67,18 +58,12 @@ def metadata_of(url: str, unwraps: bool = True) -> Metadata:
 def metadata_of_new_network() -> Metadata:
     with tempfile.TemporaryDirectory() as home:
         environment = os.environ | {"TAONET_HOME": home}
-        up = "taonet up -d --json --bare --nodes 1 --blocks manual".split()
+        up = f"taonet up -d --json --bare --nodes 1 --blocks manual --runtime {RUNTIME}".split()
         started = subprocess.run(up, env=environment, stdout=subprocess.PIPE, check=True)
         try:
             return metadata_of(json.loads(started.stdout)["network"]["nodes"][0]["substrate"])
         finally:
             subprocess.run(["taonet", "down"], env=environment, stdout=sys.stderr, check=True)
-
-
-def public_metadata(unwraps: bool = True) -> Metadata:
-    """scripts/test/sdk.sh puts this file of the SDK's source package into the environment."""
-    recorded = json.loads((Path(sys.prefix) / "golden.json").read_text())
-    return Metadata(bytes.fromhex(recorded["metadata"]["v15_hex"][2:]), unwraps)
 
 
 def items_of_sdk() -> set[tuple[str, str]]:
@@ -98,19 +83,15 @@ def group_of(name: str, key: str) -> str | None:
 
 
 def compare(ours: Metadata) -> list[Row]:
-    public, rows = public_metadata().items, []
-    for kind, name in sorted(items_of_sdk() | {key for key in public if key[0] == "event"}):
-        own, theirs = ours.items.get((kind, name)), public.get((kind, name))
+    rows = []
+    for kind, name in sorted(items_of_sdk() | {key for key in ours.items if key[0] == "event"}):
+        own = ours.items.get((kind, name))
         group = group_of(name, "refused")
         if own and own.is_modelled and not group:
             status = "served"
         else:
             group = group or group_of(name, "items")
             status = "left out" if group else "unexplained"
-        if own and theirs:
-            is_excused = kind == "storage" and name.removeprefix("SubtensorModule.") in OTHER_DEFAULTS
-            is_same = own.shape.covers(theirs.shape) and (is_excused or own.encoded == theirs.encoded)
-            status = status if is_same else "differs"
         rows.append(Row(kind, name, status, own is not None, group))
     return rows
 
@@ -159,9 +140,9 @@ def main() -> int:
             print(f"{row.kind:9}{row.name:66}{row.status}{f': {row.group}' if row.group else ''}")
         print("", *(f"{group}: {text}" for group, text in reasons.items()), "", sep="\n")
         print(", ".join(f"{count} {status}" for status, count in Counter(row.status for row in rows).most_common()))
-    is_complete = all(row.status in ("served", "left out") for row in rows)
+    is_complete = all(row.status != "unexplained" for row in rows)
     if not is_complete:
-        print("some items differ or are unexplained: serve them, or add them to not-modelled.ini", file=sys.stderr)
+        print("some items are unexplained: serve them, or add them to not-modelled.ini", file=sys.stderr)
     return 0 if is_complete else 1
 
 

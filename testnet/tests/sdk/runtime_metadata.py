@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import dataclasses
 import io
+import json
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cache
+from pathlib import Path
 from typing import TypeVar
 
 T = TypeVar("T")
@@ -22,19 +25,6 @@ class Shape:
     parts: tuple[tuple[str, Shape], ...] = ()
     #: The type's path with the names of its parameters, after those of the wrappers around it.
     paths: tuple[str, ...] = dataclasses.field(default=(), compare=False)
-
-    def covers(self, other: Shape) -> bool:
-        """Whether both have the same fields and encoding. An enum may have further variants."""
-        own = [part for part in self.parts if self.kind != "enum" or part[0] in dict(other.parts)]
-        if (self.kind, sorted_if_enum(self.kind, own)) != (other.kind, sorted_if_enum(other.kind, list(other.parts))):
-            return False
-        theirs = dict(other.parts)
-        return all(shape.covers(theirs[label]) for label, shape in own)
-
-
-def sorted_if_enum(kind: str, parts: list[tuple[str, Shape]]) -> list[str]:
-    labels = [label for label, _ in parts]
-    return sorted(labels) if kind == "enum" else labels
 
 
 @dataclass(frozen=True)
@@ -175,3 +165,9 @@ class Metadata:
         for name, inputs, output, is_served in methods:
             kind = self.of("", [*inputs, ("", output)])
             self.items["method", f"{api}.{name}"] = Item(kind, is_modelled and is_served)
+
+
+def recorded_metadata(unwraps: bool = True) -> Metadata:
+    """That of runtime 461, which scripts/test/sdk.sh takes from the SDK's source package."""
+    recorded = json.loads((Path(sys.prefix) / "golden.json").read_text())
+    return Metadata(bytes.fromhex(recorded["metadata"]["v15_hex"][2:]), unwraps)

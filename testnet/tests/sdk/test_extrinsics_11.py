@@ -9,6 +9,7 @@ import bittensor_core as core
 import pytest
 from bittensor.evm.rpc import EvmRpc
 from eth_account import Account
+from runtime_metadata import recorded_metadata
 from test_sdk_11 import ALICE, BOB
 
 import compare
@@ -51,10 +52,10 @@ def read(call):
 
 
 def test_the_signed_extensions_are_those_of_the_public_network(localnet):
-    assert compare.metadata_of(localnet.url).extensions == compare.public_metadata().extensions
+    assert compare.metadata_of(localnet.url).extensions == recorded_metadata().extensions
 
 
-@pytest.fixture(params=["425", "495"])
+@pytest.fixture(params=["425", "495", "608"])
 def client_of_each_runtime(request, start):
     network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant", "--runtime", request.param)
     with bt.Subtensor(network.url) as client:
@@ -73,7 +74,7 @@ def test_the_hash_of_the_metadata_is_checked(client_of_each_runtime):
 
 
 def test_errors_have_the_key_words_of_the_public_network(localnet):
-    ours, public = compare.metadata_of(localnet.url).errors, compare.public_metadata().errors
+    ours, public = compare.metadata_of(localnet.url).errors, recorded_metadata().errors
     # A name has one text here, which is that of the first pallet that can return it.
     others = ("Swap.Insufficient", "Contracts.")
     names = [name for name in public if ours.get(name) and not name.startswith(others)]
