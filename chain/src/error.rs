@@ -685,12 +685,13 @@ call_errors! {
     1157 SafeModeIsOff NotFound "Safe mode is off already. The SDK sees `SafeMode.Exited`."
         "Nothing to do.";
 
+    // The errors from 1200 on exist only since runtime 608.
     1200 InsufficientInputAmount InsufficientLiquidity "The trade would pay out zero."
         "Use a larger amount.";
     1201 InvalidPoolLiquidityTaxBps InvalidArgument "The tax on pools is above 50 % a year."
         "Choose a value of at most 5000.";
-    // The errors from 1200 on exist only since runtime 608.
-    1260 PrecompileNotModelled InvalidArgument "taonet does not model this function of a precompile, or it does not exist."
+    1260 PrecompileNotModelled InvalidArgument
+        "taonet does not model this function of a precompile, or it does not exist."
         "Compare the call with the book's page Precompiles.";
 }
 
