@@ -7,7 +7,7 @@ use taonet_chain::{
         scale_info::{MetaType, meta_type},
         types::{
             FixedI128, FixedU128,
-            public::{ConsensusMode, EpochConsensus, I64F64, RecycleOrBurnEnum},
+            public::{ConsensusMode, EpochConsensus, I64F64, RecycleOrBurnEnum, TaoRemovalMode},
         },
     },
     params::{Param, ParamId},
@@ -34,6 +34,7 @@ impl PublicType {
     pub(crate) fn of(param: &Param) -> PublicType {
         match (param.id, param.kind) {
             (ParamId::recycle_withheld, _) => public!(RecycleOrBurnEnum),
+            (ParamId::tao_removal_mode, _) => public!(TaoRemovalMode),
             (ParamId::epoch_consensus, _) => public!(EpochConsensus),
             (ParamId::liquid_alpha_consensus_mode, _) => public!(ConsensusMode),
             (ParamId::coldkey_swap_delay | ParamId::coldkey_swap_reannounce_delay, _) | (_, "u32") => {

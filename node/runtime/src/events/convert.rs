@@ -223,6 +223,7 @@ fn unchanged(event: Event) -> Option<SubtensorEvent> {
         EpochSkipped { netuid, block } EpochTriggered { netuid, by, fires_at } Commitment { netuid, who }
         TimelockCommitment { netuid, who, reveal_round } CommitmentRevealed { netuid, who }
         SubnetEmissionWeightsSet { netuid, weights }
+        PoolLiquidityTaxed { netuid, start_block, end_block, tao_burned, alpha_burned }
         LockMoved { coldkey, origin_hotkey, destination_hotkey, netuid }
         PerpetualLockUpdated { coldkey, netuid, enabled } RejectLockedAlphaUpdated { coldkey, enabled }
         SubnetOwnerChanged { netuid, old_coldkey, new_coldkey } HotkeySwapped { coldkey, old_hotkey, new_hotkey }

@@ -141,6 +141,8 @@ events! {
         136 EpochTriggered { netuid: u16, by: AccountId, fires_at: u64 };
         137 EpochDeferred { netuid: u16, from_block: u64, to_block: u64 };
         138 EpochSkipped { netuid: u16, block: u64 };
+        #[Since(608)]
+        178 PoolLiquidityTaxed { netuid: u16, start_block: u64, end_block: u64, tao_burned: u64, alpha_burned: u64 };
         139 SubnetOwnerChanged { netuid: u16, old_coldkey: AccountId, new_coldkey: AccountId };
         140 PerpetualLockUpdated { coldkey: AccountId, netuid: u16, enabled: bool };
         142 RejectLockedAlphaUpdated { coldkey: AccountId, enabled: bool };
@@ -279,12 +281,14 @@ parameters! {
         62 network_min_lock; 63 subnet_limit; 64 lock_reduction_interval; 68 max_delegate_take; 69 min_delegate_take;
         82 coldkey_swap_delay; 83 coldkey_swap_reannounce_delay; 94 transfers_enabled; 101 reveal_period;
         102 commit_reveal_enabled; 112 min_allowed_uids; 114 min_non_immune_uids; 123 voting_power_ema_alpha { alpha };
-        135 activity_cutoff_factor { factor_milli }; 146 liquid_alpha_consensus_mode;
+        135 activity_cutoff_factor { factor_milli }; 146 liquid_alpha_consensus_mode; 177 pool_liquidity_tax_bps { bps };
+        180 tao_removal_mode { mode };
     }
     19 AdminUtils {
         1 yuma3_enabled { enabled }; 2 bonds_reset_enabled { enabled }; 3 burn_half_life { burn_half_life };
         4 burn_increase_mult { burn_increase_mult }; 5 emission_enabled { enabled };
         6 collateral_lock_share { lock_share }; 7 collateral_drain_ratio { drain_ratio };
+        39 flow_price_maturity_lambda { value }; 42 flow_price_liquidity_k { value };
     }
     28 Swap {
         0 fee_rate { rate };

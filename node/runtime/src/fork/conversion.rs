@@ -60,7 +60,7 @@ pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError>
         owners.iter().map(root_stake).filter(|stake| stake.tao >= EXISTENTIAL_DEPOSIT).collect();
     let height = source.get::<u32>("System.Number", &()).into();
     let mut copy = Continued { height, root_stakes, subnets, ..Continued::default() };
-    supply::fit_tao(source, &mut copy);
+    let burned = supply::fit_tao(source, &mut copy);
 
     let mut genesis = Genesis::continuing(format!("subnet-{netuid}"), copy).with_runtime(source.runtime());
     let mut record = record::record(source, &genesis, netuid, &owners);
@@ -69,6 +69,7 @@ pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError>
     genesis.params.extend(params::of_network(source, record.mechanisms.len() + 1));
     let gate_bar = source.find_if(|rules| rules.emission_gate, "EmissionGateBar", &());
     genesis.source.gate_bar = Spelled::new(gate_bar.unwrap_or(0));
+    genesis.source.burned_tao = Spelled::new(burned.units());
     if record.root_members.len() > SubnetParams::ROOT.max_allowed_uids.into() {
         genesis
             .root

@@ -2,13 +2,18 @@
 //! its reservoirs.
 
 use super::{effect::Effect, params::texts, source::Source};
+use crate::storage::types::{Clocks, Unmatured};
 use taonet_chain::{
     genesis::{GenesisSubnet, Spelled},
     ledger::emission::check_copied_split,
-    params::{AddedSubnetParams, ParamId},
+    params::{AddedSubnetParams, ParamId, runtimes::Runtime},
 };
 use taonet_subnets::{
-    emission::split::{Split, WHOLE},
+    emission::{
+        maturity::{Maturing, TIME_CONSTANTS},
+        split::{Split, WHOLE},
+    },
+    fixed::U64F64,
     values,
 };
 
@@ -23,7 +28,27 @@ pub(super) fn add(source: &Source, subnet: &mut GenesisSubnet) {
     subnet.emission.alpha_reservoir = Spelled::new(alpha.unwrap_or(0));
     subnet.emission.owner_cut = Spelled::new(cut.unwrap_or(0));
 
+    add_immature(source, subnet);
     add_split(source, subnet);
+}
+
+/// Copies the TAO of the subnet's pool that is still immature.
+fn add_immature(source: &Source, subnet: &mut GenesisSubnet) {
+    let now = source.get::<u32>("System.Number", &()).into();
+    let left = |amount: U64F64, (clock, _): Clocks| {
+        let block = U64F64::from_bits(clock.bits).mul(U64F64::from_int(TIME_CONSTANTS[0])).round();
+        let block = u64::try_from(block).unwrap_or(now);
+        Spelled::new(Maturing { amount, block }.left_at(now).to_bits())
+    };
+
+    let netuid = subnet.netuid;
+    let funding = source.find_if::<(u64, Clocks)>(Runtime::has_immature_tao, "SubnetInitialFunding", &netuid);
+    if let Some((amount, at)) = funding {
+        subnet.emission.immature_funding = left(U64F64::from_int(amount), at);
+    }
+    if let Some(bought) = source.find_if::<Unmatured>(Runtime::has_immature_tao, "FlowUnmatured", &netuid) {
+        subnet.emission.immature_purchases = left(U64F64::from_bits(bought.withheld.bits), bought.last);
+    }
 }
 
 /// Copies the subnet's emission split. If the source has no splits, the genesis later derives one from the owner's cut.

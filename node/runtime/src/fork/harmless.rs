@@ -9,7 +9,7 @@ const HARMLESS: [&str; 7] = [
     "AlphaAssets.AlphaRecycled AutoStakeDestinationColdkeys ColdkeyGammaHotkeys Commitments.TimelockRevealCursor \
      LastOwnerHotkey* LoadedEmission StakingColdkeys UsedWork",
     // Records of net flow, of the stakers' yield, and of what was burned or recycled.
-    "FlowNet FlowNetLast MinerBurnedAuto* PendingPoolLiquidityTax StakerYieldHalfLifeBlocks SubnetCumulativeTaoEmission \
+    "FlowNet FlowNetLast MinerBurnedAuto* StakerYieldHalfLifeBlocks SubnetCumulativeTaoEmission \
      SubnetStakerYield* TaoBurned* TaoRecycled* TotalTaoRecycled",
     // Limits and fees of transactions. The fast price also decides when a basket settles, but not what it gets.
     "BasketLiveAlpha BasketRows* BasketSell* BasketTrade* StakeMoveCooldownUntil SubnetBasketLiveAlpha \

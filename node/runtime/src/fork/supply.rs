@@ -19,6 +19,7 @@ use taonet_chain::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},
         subnets::ROOT,
     },
+    params::ParamId,
 };
 use taonet_subnets::amount::{Alpha, MAX_SUPPLY, Tao};
 
@@ -93,8 +94,8 @@ fn reservoir(subnet: &GenesisSubnet) -> Tao {
 }
 
 /// Makes all TAO fit into the maximum supply, adds the root stake of the hotkeys that are not copied, and sets the
-/// issuance.
-pub(super) fn fit_tao(source: &Source, copy: &mut Continued) {
+/// issuance. Returns the burned TAO, which the genesis issues on top of that.
+pub(super) fn fit_tao(source: &Source, copy: &mut Continued) -> Tao {
     let all = MAX_SUPPLY - FOR_ACCOUNTS.units();
     let mut budget = Budget(all);
     let (forked, mut others): (Vec<_>, Vec<_>) =
@@ -149,6 +150,12 @@ pub(super) fn fit_tao(source: &Source, copy: &mut Continued) {
         reservoir(subnet).saturating_add(EXISTENTIAL_DEPOSIT.saturating_sub(subnet.tao))
     };
     copy.issuance = copy.subnets.iter().map(on_top).fold(issued, Tao::saturating_sub);
+
+    let burned = source.find_if(|rules| rules.has(ParamId::tao_removal_mode), "TotalTaoBurned", &());
+    let unheld = copy.issuance.saturating_sub(held).saturating_sub(FOR_ACCOUNTS);
+    let burned = Tao::new(burned.unwrap_or(0)).min(unheld);
+    copy.issuance = copy.issuance.saturating_sub(burned);
+    burned
 }
 
 /// Makes sure that each subnet has at least as much alpha outside its pool as it owes.

@@ -36,7 +36,7 @@ use super::{
     records, subnet_records, timelocks,
     types::{
         AccountInfo, Balancer, Digest, GovernanceInfo, GuardInfo, LockState, NeuronCertificate, ProposalInfo,
-        Registration, SafeFloat, Voters, block_number, subnet_identity,
+        Registration, SafeFloat, Unmatured, Voters, block_number, subnet_identity,
     },
 };
 use crate::{
@@ -170,7 +170,7 @@ items! {
         Now[] = Some(0), |at, ()| Some(at.timestamp_ms);
     }
     Balances {
-        TotalIssuance[] = Some(0), |at, ()| Some(issuance(at.state).total.units());
+        TotalIssuance[] = Some(0), |at, ()| Some(ledger::issuance::in_accounts(at.state).units());
     }
     Sudo {
         Key[] = None, |at, ()| Some(governance::governance(at.state).account);
@@ -230,6 +230,8 @@ items! {
         // The network.
         TotalNetworks[] = Some(0), |at, ()| u16::try_from(netuids(at, ()).len()).ok();
         TotalIssuance[] = Some(0), |at, ()| Some(issuance(at.state).total.units());
+        #[Since(608)] TotalTaoBurned[] = Some(0), |at, ()| Some(ledger::issuance::removed(at.state).burned.units());
+        #[Since(608)] TotalTaoRecycled[] = Some(0), |at, ()| Some(ledger::issuance::removed(at.state).recycled.units());
         TotalStake[] = Some(0), by_runtime::stake;
         #[Since(608)] BlockEmission[] = Some(RAO_PER_TAO), by_runtime::block_emission;
         #[Since(608)] NetworkLastLockCost[] = Some(NetworkParams::DEFAULT.network_min_lock), readers::last_lock_cost;
@@ -239,6 +241,9 @@ items! {
         EmissionGateBar[] = Some(FixedU128 { bits: 0 }), emission::bar;
         #[Since(608)]
         SubnetEmissionWeights[I netuids] = Some(BoundedVec(Split::DEFAULT.parts().to_vec())), emission::split;
+        #[Since(608)] SubnetInitialFunding[I netuids] = None, emission::initial_funding;
+        #[Since(608)] FlowUnmatured[I netuids] = Some(Unmatured::NONE), emission::unmatured;
+        #[Since(608)] PendingPoolLiquidityTax[I netuids] = None, emission::unreported_tax;
         SubnetCreatedViaLease[I netuids] = Some(false), no_value::<u16, bool>;
         SubnetOwnerCutAccrued[I netuids] = Some(0), emission::owner_cut_accrued;
         MinActivityCutoff[] = Some(360), no_value::<(), u16>;

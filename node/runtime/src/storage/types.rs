@@ -43,6 +43,9 @@ public_types! {
     )
     "pallet_subtensor::pallet" struct NeuronCertificate { public_key: BoundedVec<u8>, algorithm: u8 }
     "pallet_subtensor::staking::lock" struct LockState { locked_mass: u64, conviction: FixedU128, last_update: u64 }
+    "pallet_subtensor::coinbase::credited_flow" struct Unmatured {
+        last: (FixedU128, FixedU128), withheld: FixedU128, covers: FixedU128, new_covers: u64
+    }
     // A commitment. On this network its deposit is always 0.
     "pallet_commitments::types" struct Registration<Balance = u64, BlockNumber = u32> {
         deposit: u64, block: u32, info: CommitmentInfo
@@ -105,6 +108,16 @@ pub(crate) use in_bytes;
 pub(crate) fn subnet_identity(identity: SubnetIdentity) -> SubnetIdentityV3 {
     in_bytes!(SubnetIdentityV3 from identity:
         subnet_name, github_repo, subnet_contact, subnet_url, discord, description, logo_url, additional)
+}
+
+/// A moment, in the two time constants with which TAO matures.
+pub(crate) type Clocks = (FixedU128, FixedU128);
+
+impl Unmatured {
+    pub(super) const NONE: Unmatured = {
+        const ZERO: FixedU128 = FixedU128 { bits: 0 };
+        Unmatured { last: (ZERO, ZERO), withheld: ZERO, covers: ZERO, new_covers: 0 }
+    };
 }
 
 impl From<Lock> for LockState {

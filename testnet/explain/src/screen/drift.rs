@@ -59,6 +59,10 @@ pub fn drift(drift: &Drift) -> String {
     step!(page, " chain buys", "the chain {} with new TAO", net(drift.chain_buys));
     let injected = amount(drift.injected.unsigned_abs());
     step!(page, " liquidity", "{injected} τ was added along with new alpha, which does not move the price");
+    if drift.taxed > 0 {
+        let taxed = amount(drift.taxed.unsigned_abs());
+        step!(page, " tax", "{taxed} τ was taken along with alpha, which does not move the price either");
+    }
 
     page.legend(0, &pastable(format!("To preview a trade: taonet explain price -u {netuid} --buy 100")));
     page.finish()

@@ -34,7 +34,7 @@ use super::types::{
     enum_type,
     public::{
         ConsensusMode, EmissionSlot, EpochConsensus, H160, I64F64, PrecompileEnum, RecycleOrBurnEnum,
-        pallet_module,
+        TaoRemovalMode, pallet_module,
     },
 };
 use crate::{
@@ -540,6 +540,12 @@ pallets! { edition;
         101 sudo_set_emission_gate_exponent { exponent: U64F64 }
             => of_network(ParamId::emission_gate_exponent, signed(exponent));
         102 sudo_set_emission_bar_rank { rank: u16 } sets emission_bar_rank;
+        #[Since(608)] 140 sudo_set_pool_liquidity_tax_bps { bps: u16 } sets pool_liquidity_tax_bps;
+        #[Since(608)] 142 sudo_set_tao_removal_mode { mode: TaoRemovalMode }
+            => of_network(ParamId::tao_removal_mode, mode as u8);
+        #[Since(608)] 154 sudo_set_flow_price_maturity_lambda { value: U64F64 }
+            => of_network(ParamId::flow_price_maturity_lambda, signed(value));
+        #[Since(608)] 164 sudo_set_flow_price_liquidity_k { value: u64 } sets flow_price_liquidity_k;
         114 sudo_set_subnet_emission_weights { netuid: u16, uids: Vec<u16>, values: Vec<u64> }
             => Call::SetEmissionWeights { netuid, uids, values };
         120 sudo_set_subnet_emission_weights_v2 { netuid: u16, split: BoundedVec<(EmissionSlot, u64)> } => {

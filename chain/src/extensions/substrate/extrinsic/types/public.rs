@@ -171,6 +171,7 @@ public_types! {
         Burn, Recycle, Owner, Validator, Miner, Gamma { netuid: u16 }
     }
     "pallet_subtensor::pallet" enum RecycleOrBurnEnum { Burn, Recycle }
+    "pallet_subtensor::pallet" enum TaoRemovalMode { Burn, Recycle }
     "ethereum::transaction" enum TransactionV3 {
         Legacy(LegacyTransaction), EIP2930(EIP2930Transaction), EIP1559(EIP1559Transaction), EIP7702(EIP7702Transaction)
     }
