@@ -631,3 +631,26 @@ fn revision_4_has_the_results_of_0_10_0() {
     ];
     assert_eq!(under_both_runtimes("4", 113, &[deposits]), [of_425, of_495]);
 }
+
+fn dissolution(run: &mut Run) {
+    let hotkey = account("//second");
+    run.ok("//Eve", Call::RegisterNetwork { hotkey });
+    run.ok("//Eve", Call::StartCall { netuid: 2 });
+    run.ok("//Bob", Call::AddStake { hotkey, netuid: 2, amount: Tao::whole(5) });
+    run.ok("//Alice", Call::DissolveNetwork { netuid: 2 });
+}
+
+/// Version 0.12.0 added only a parameter, which the genesis sets.
+#[test]
+fn revision_4_has_the_results_of_0_12_0() {
+    let runtime = Runtime::by_number(495).expect("a runtime");
+    let revision: Revision = "4".parse().expect("a revision");
+    let mut genesis = released_genesis().with_runtime(runtime).with_revision(revision);
+    genesis.params.insert("pool_claim_block".to_owned(), ParamText("50".to_owned()));
+
+    let roots = [
+        "f52009ba5372e797cc93f804b38fdba54654c170c72e532a1bb066aaa8f56ebc",
+        "07da45f6281e49f311c81dd8ab254662c8ba5dbe6a8697eb810937e4586898ab",
+    ];
+    assert_eq!(Run::through(&genesis, 113, &[dissolution]).roots(), roots);
+}
