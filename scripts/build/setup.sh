@@ -5,7 +5,7 @@
 # possible, or that RocksDB does not work, RocksDB is compiled once for this user (about 16 minutes on two cores), and
 # every build finds it. For a program that runs on machines without RocksDB: ROCKSDB_FROM_SOURCE=1 make build
 #
-# With `test`, it also provides what the tests run: Python 3.9 or newer, ps, and xz for the data that releases stored.
+# With `test`, it also provides what the tests run: Python 3.9 or newer, Git, ps, and xz for the stored releases.
 # With `wheel`, it also provides the static libraries of C and C++.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -16,7 +16,7 @@ has_compiler() { echo 'int main(void) { return 0; }' | cc -x c - -o "$scratch/pr
 has_rocksdb() { OUT_DIR=$scratch CARGO_PKG_VERSION=$version "$scratch/find-rocksdb" >/dev/null 2>"$scratch/why"; }
 has_test_tools() {
     python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))' 2>/dev/null && command -v ps >/dev/null &&
-        tar -tf testnet/tests/releases/0.1.0/stored.tar.xz >/dev/null 2>&1
+        git --version >/dev/null 2>&1 && tar -tf testnet/tests/releases/0.1.0/stored.tar.xz >/dev/null 2>&1
 }
 has_static_libraries() { [ -f "$(cc -print-file-name=libc.a)" ] && [ -f "$(cc -print-file-name=libstdc++.a)" ]; }
 
@@ -114,9 +114,9 @@ echo "$needed.$found" | awk -F. '{ exit !($3 > $1 || $3 == $1 && $4 >= $2) }' ||
 has_compiler || install_packages gcc libc6-dev
 has_compiler || die_without "a C compiler is missing" "gcc libc6-dev" gcc gcc
 if [ "${1:-}" = test ]; then
-    has_test_tools || install_packages python3 procps xz-utils
-    has_test_tools || die_without "the tests need Python 3.9 or newer as python3, ps, tar and xz" \
-        "python3 procps xz-utils" "python3 procps-ng xz" "python procps-ng xz"
+    has_test_tools || install_packages python3 git procps xz-utils
+    has_test_tools || die_without "the tests need Python 3.9 or newer as python3, Git, ps, tar and xz" \
+        "python3 git procps xz-utils" "python3 git procps-ng xz" "python git procps-ng xz"
 fi
 if [ "${1:-}" = wheel ] && [ "$(uname)" = Linux ]; then
     has_static_libraries || install_packages g++
