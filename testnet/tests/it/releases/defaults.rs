@@ -3,7 +3,10 @@
 use super::network_files::replace_key;
 use crate::support::home::{Home, refused, run};
 use std::fs;
-use taonet_chain::{Genesis, params::runtimes::Runtime};
+use taonet_chain::{
+    Genesis,
+    params::{revisions::Revision, runtimes::Runtime},
+};
 use taonet_simulator::{
     network_file::Defaults,
     scenario::{self, Document, Report, read_setup},
@@ -52,7 +55,7 @@ pub(super) fn run_with(defaults: Defaults, text: &str) -> Report {
 
 #[test]
 fn the_shortest_file_has_the_genesis_that_0_10_0_gave_with_two_more_keys() {
-    let genesis = read_setup(SUBNET).expect("valid").genesis().expect("valid");
+    let genesis = read_setup(&format!("revision = 4\n{SUBNET}")).expect("valid").genesis().expect("valid");
     assert_eq!(
         genesis.hash().to_string(),
         "a7b43f34d397df46256b4e7a67aa6cfb3a51465955630ec942e5654a3d18bf54"
@@ -64,9 +67,10 @@ fn a_new_genesis_names_its_rules() {
     let home = Home::new();
     let file = write(&home, "runtime = 425\nrevision = 1");
     let latest = Runtime::LATEST.number.to_string();
+    let revision = Revision::LATEST.to_string();
     let table = [
-        ("dev", "--nodes 1".to_owned(), [&*latest, "4"]),
-        ("older", "--nodes 1 --runtime 425".to_owned(), ["425", "4"]),
+        ("dev", "--nodes 1".to_owned(), [&*latest, &*revision]),
+        ("older", "--nodes 1 --runtime 425".to_owned(), ["425", &*revision]),
         ("oldest", format!("--setup {file}"), ["425", "1"]),
     ];
 
