@@ -33,7 +33,7 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 12, "{names:?}");
+    assert!(names.len() >= 13, "{names:?}");
     names
 }
 
@@ -48,7 +48,7 @@ fn revision(release: &str) -> u64 {
         FIRST | "0.1.0" | "0.2.0" => 1,
         "0.3.0" => 2,
         "0.4.0" => 3,
-        "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" | "0.9.0" | "0.10.0" | "0.11.0" => 4,
+        "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" | "0.9.0" | "0.10.0" | "0.11.0" | "0.12.0" => 4,
         _ => panic!("add the revision of {release}"),
     }
 }
@@ -269,7 +269,9 @@ kept_networks! {
     exhaustive_the_kept_network_of_0_9_0_has_its_values_and_goes_on "0.9.0";
     #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
     exhaustive_the_kept_network_of_0_10_0_has_its_values_and_goes_on "0.10.0";
-    the_kept_network_of_0_11_0_has_its_values_and_goes_on "0.11.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_11_0_has_its_values_and_goes_on "0.11.0";
+    the_kept_network_of_0_12_0_has_its_values_and_goes_on "0.12.0";
 }
 
 fn has_its_values_and_goes_on(release: &str) {
@@ -456,7 +458,7 @@ fn resumes_with_its_guest_node(release: &str) {
 #[test]
 #[cfg(target_os = "linux")]
 fn an_exported_network_has_its_values_and_goes_on() {
-    for release in ["0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0"] {
+    for release in ["0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0", "0.12.0"] {
         export_has_its_values_and_goes_on(release);
     }
 }

@@ -13,6 +13,9 @@ use std::{
 /// What the paths in the archive have in place of the user's home.
 const PLACEHOLDER: &str = "/FOLDER";
 
+/// Marks the folder of the project's service. The project has one since 0.12.0.
+const SERVICE_MARKER: &str = "migrate/.service";
+
 /// Puts `home` into the JSON files and the links below `path`.
 fn replace_placeholder(path: &Path, home: &str) {
     if let Ok(target) = fs::read_link(path) {
@@ -53,9 +56,13 @@ fn unpack(release: &str, home: &Path) -> Stored {
     // With other inodes, the network would count as a copy from somebody else.
     let inode = network.join(".isolation").metadata().expect("a folder").ino();
     replace_value(&network.join(".isolation/settings.json"), "/inode", json!(inode));
-    let key = network.join("m/coldkeypub.txt").metadata().expect("a file");
-    let origin = format!("{} {}.{:09}", key.ino(), key.ctime(), key.ctime_nsec());
-    replace_value(&network.join("network.json"), "/neurons/0/origin", json!(origin));
+    for (file, pointer) in [("m/coldkeypub.txt", "/neurons/0/origin"), (SERVICE_MARKER, "/services/0/origin")]
+    {
+        if let Ok(file) = network.join(file).metadata() {
+            let origin = format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec());
+            replace_value(&network.join("network.json"), pointer, json!(origin));
+        }
+    }
 
     Stored { home: networks, network, reported: Value::Null }
         .with_free_ports_in(&["network.json", "n0/node.toml"])
@@ -81,13 +88,17 @@ fn a_program_finds_the_files_that_it_has_saved_and_the_users_edits() {
         assert!(output.status.success(), "{release}: {}", said(&output));
 
         let miner = stored.network.join("m");
-        let expected = [
+        let mut expected = vec![
             (miner.join("workdir/new"), "1\n2\n"),
             (miner.join("workdir/old"), "0\n1\n2\n"),
             (miner.join("home/own"), "1\n2\n"),
             (project.join("data/shared"), "0\n1\n2\n"),
             (project.join("old"), "0\n"),
         ];
+        if release != "0.11.0" {
+            // The service finds both of its files through the stored variables.
+            expected.push((miner.join("workdir/migrated"), "1\n2\n"));
+        }
         for (file, text) in expected {
             let has_text = || fs::read_to_string(&file).is_ok_and(|found| found == text);
             until(&format!("{} of {release} has {text:?}", file.display()), has_text);
