@@ -23,7 +23,7 @@ use std::{
 use taonet_consensus::NodeId;
 use tokio::{sync::watch, time::Instant};
 
-/// An address to which a node cannot connect. Clients of other versions decode this, so it cannot gain a field.
+/// An address to which a node cannot connect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct DialFailure {
     /// The address, without a peer id.

@@ -14,7 +14,6 @@ mod problem;
 mod progress;
 mod request;
 mod snapshot;
-mod tail;
 mod verdict;
 mod versions;
 
@@ -40,12 +39,6 @@ use taonet_support::files;
 /// The paths at which a node's API serves an encoded [`HealthSnapshot`]. The first has only the node's own facts, and
 /// the second also those of its peers.
 pub(crate) const FACTS_PATHS: [&str; 2] = ["/health/own-facts", "/health/all-facts"];
-
-/// The path of [`facts::ExtraFacts`].
-const EXTRA_FACTS_PATH: &str = "/health/extra-facts";
-
-/// The path of [`HealthSnapshot::versions`].
-const VERSIONS_PATH: &str = "/health/versions";
 
 /// A marker file in a node's folder. It exists if the node's last run ended because its database is unusable.
 const NEEDS_SYNC: &str = "needs-sync";

@@ -80,30 +80,6 @@ fn fuzzed_requests_to_a_real_network_are_answered_or_refused() {
     ask_everything(false);
 }
 
-#[test]
-fn every_method_that_older_clients_call_still_exists() {
-    let api = Api::read(DESCRIPTOR);
-    let published = [
-        (
-            "Chain",
-            "GetStatus GetGenesis GetBlock WatchBlocks WatchHeads WatchEvents PrepareTransaction \
-             SubmitTransaction SubmitTransactions DryRun GetTransaction GetAccount GetColdkey GetHotkey \
-             ListSubnets GetSubnet GetEconomy GetAuthorities GetGovernance GetProposal GetMetagraph \
-             GetWeights GetCommits GetLocks GetChannel ListParameters GetRawBlock ListRawEvents ReadState \
-             ProveState ListAuthoritySetChanges",
-        ),
-        ("Development", "GetControl SetProduction Mine MakeCheckpoint ListCheckpoints Revert"),
-        ("Links", "GetLinks SetLinks"),
-        ("History", "GetBounds ListEpochs ReadEpochs"),
-        ("Recovery", "Resume"),
-    ];
-    for (service, names) in published {
-        for path in names.split(' ').map(|name| format!("/taonet.v1.{service}/{name}")) {
-            assert!(api.methods.iter().any(|method| method.path == path), "older clients still call {path}");
-        }
-    }
-}
-
 /// Counts the panics in all threads that are named `threads`.
 fn watch_panics(threads: String) -> Arc<AtomicUsize> {
     let panics = Arc::new(AtomicUsize::new(0));

@@ -74,22 +74,13 @@ pub struct Facts {
     pub closed: Vec<AccountId>,
     /// The authorities that it has lately refused, because they have another genesis.
     pub refused: Vec<AccountId>,
-    /// The addresses to which it cannot connect. A node tells these to its clients, but not to its peers.
-    #[borsh(skip)]
+    /// The addresses to which it cannot connect.
     pub dial_failures: Vec<DialFailure>,
-    /// Its jail term. It is not encoded, so that earlier releases can read the rest. A client reads it from the chain.
+    /// Its doubt about its key.
+    pub key_check: Option<KeyCheck>,
+    /// Its jail term, which a client reads from the chain.
     #[borsh(skip)]
     pub jail: Option<JailTerm>,
-    /// Its doubt about its key, which it also tells only to its clients.
-    #[borsh(skip)]
-    pub key_check: Option<KeyCheck>,
-}
-
-/// The facts that a node serves separately, so that earlier releases can decode the rest.
-#[derive(Default, BorshSerialize, BorshDeserialize)]
-pub(super) struct ExtraFacts {
-    pub(super) dial_failures: Vec<DialFailure>,
-    pub(super) key_check: Option<KeyCheck>,
 }
 
 /// A valid transaction, and how long it has waited.
@@ -110,6 +101,11 @@ pub(super) fn patience_ms(timing: &Timing) -> u64 {
 }
 
 impl Facts {
+    /// Leaves out what a node tells only to its clients. It neither sends that to a peer, nor takes it from one.
+    pub(super) fn between_peers(self) -> Facts {
+        Facts { dial_failures: Vec::new(), key_check: None, ..self }
+    }
+
     /// The name of its mode in `taonet dev blocks`.
     pub fn mode(&self) -> &'static str {
         match self.production {

@@ -182,7 +182,7 @@ impl HealthSnapshot {
     /// The highest block that a peer has claimed, if no node that has answered has it.
     fn longer_claim(&self) -> Option<(&AccountId, &u64)> {
         let longest = self.copies().longest.map_or(0, |node| node.height);
-        let claims = self.hearsay.0.claimed_heights.iter().filter(|(_, height)| **height > longest);
+        let claims = self.hearsay.claimed_heights.iter().filter(|(_, height)| **height > longest);
         claims.max_by_key(|(_, height)| **height)
     }
 

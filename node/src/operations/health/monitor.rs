@@ -13,14 +13,7 @@
 //! path is `verdict`, `survey`, `ask_peers`. This module only collects the facts; `HealthSnapshot::verdict` in
 //! `verdict.rs` judges them. A *follower* is a peer that is not an authority.
 
-use super::{
-    EXTRA_FACTS_PATH, FACTS_PATHS, VERSIONS_PATH,
-    facts::{ExtraFacts, Facts},
-    observer::Observer,
-    problem::Verdict,
-    snapshot::HealthSnapshot,
-    tail::Tail,
-};
+use super::{FACTS_PATHS, facts::Facts, observer::Observer, problem::Verdict, snapshot::HealthSnapshot};
 use crate::operations::telemetry::Metrics;
 use axum::{
     Json, Router,
@@ -108,7 +101,7 @@ impl FactSources {
 struct Report {
     facts: Facts,
     /// The last block of another history, if the node has set one aside since its process started.
-    set_aside: Tail<Option<u64>>,
+    set_aside: Option<u64>,
 }
 
 /// A request for a peer's facts that has not been answered yet.
@@ -181,7 +174,7 @@ impl Monitor {
 
         let sources = own.clone();
         network.reports.offer(move || {
-            sources.facts().map(|facts| to_borsh(&Report { facts, set_aside: Tail(set_aside) }))
+            sources.facts().map(|facts| to_borsh(&Report { facts: facts.between_peers(), set_aside }))
         });
 
         let last = Mutex::new(Survey {
@@ -213,7 +206,7 @@ impl Monitor {
 
             let mut claimed_heights = self.own.observer.claimed_heights();
             claimed_heights.retain(|peer, _| snapshot.facts(peer).is_none());
-            snapshot.hearsay.0.claimed_heights = claimed_heights;
+            snapshot.hearsay.claimed_heights = claimed_heights;
 
             last.began = began;
             last.snapshot = snapshot;
@@ -250,8 +243,8 @@ impl Monitor {
                     if let Some(Report { facts, set_aside }) =
                         report.filter(|report| report.facts.account == peer)
                     {
-                        snapshot.nodes.push(facts);
-                        snapshot.hearsay.0.set_aside.extend(set_aside.0.map(|height| (peer, height)));
+                        snapshot.nodes.push(facts.between_peers());
+                        snapshot.hearsay.set_aside.extend(set_aside.map(|height| (peer, height)));
                     }
                 }
                 Reply::Pending(question) => {
@@ -352,22 +345,11 @@ impl Monitor {
         let monitor = Arc::clone(self);
         let all_facts = move || async move { to_borsh(&monitor.survey().await) };
 
-        let monitor = Arc::clone(self);
-        let extra_facts = move || async move {
-            let Facts { dial_failures, key_check, .. } = monitor.own.facts().unwrap_or_default();
-            to_borsh(&ExtraFacts { dial_failures, key_check })
-        };
-
-        let monitor = Arc::clone(self);
-        let versions = move || async move { to_borsh(&monitor.own.versions()) };
-
         Router::new()
             .route("/health", get(health))
             .route("/metrics", get(metrics))
             .route(FACTS_PATHS[0], get(own_facts))
             .route(FACTS_PATHS[1], get(all_facts))
-            .route(EXTRA_FACTS_PATH, get(extra_facts))
-            .route(VERSIONS_PATH, get(versions))
     }
 }
 

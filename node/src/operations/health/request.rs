@@ -1,11 +1,6 @@
 //! Asks a node for the facts that a health check needs.
 
-use super::{
-    EXTRA_FACTS_PATH, FACTS_PATHS, VERSIONS_PATH,
-    facts::{ExtraFacts, Facts},
-    jail,
-    snapshot::HealthSnapshot,
-};
+use super::{FACTS_PATHS, facts::Facts, jail, snapshot::HealthSnapshot};
 use taonet_api::{ApiError, Client, client::other_version, proto::Control};
 
 /// Lets a [`Client`] ask for a node's facts.
@@ -19,21 +14,7 @@ impl AskFacts for Client {
     async fn facts(&self, of_peers: bool) -> Result<HealthSnapshot, ApiError> {
         let page = self.get(FACTS_PATHS[usize::from(of_peers)]).await;
         let snapshot = page.and_then(|bytes| borsh::from_slice::<HealthSnapshot>(&bytes).ok());
-        if let Some(mut snapshot) = snapshot
-            && let Some(own) = snapshot.nodes.first_mut()
-        {
-            // The nodes of a local network are asked often, and rarely lack a peer.
-            if of_peers || own.misses_configured_peer {
-                let page = self.get(EXTRA_FACTS_PATH).await;
-                let extra: ExtraFacts =
-                    page.and_then(|bytes| borsh::from_slice(&bytes).ok()).unwrap_or_default();
-                own.dial_failures = extra.dial_failures;
-                own.key_check = extra.key_check;
-            }
-            if of_peers {
-                let page = self.get(VERSIONS_PATH).await;
-                snapshot.versions = page.and_then(|bytes| borsh::from_slice(&bytes).ok()).unwrap_or_default();
-            }
+        if let Some(mut snapshot) = snapshot.filter(|snapshot| !snapshot.nodes.is_empty()) {
             jail::add_terms(self, &mut snapshot.nodes).await;
             return Ok(snapshot);
         }

@@ -10,7 +10,7 @@
 //! This file has the queries and the texts of hints. The checks that use them are further methods of
 //! `HealthSnapshot`, in `verdict.rs` (start there), `absences.rs`, `progress.rs` and `lost_quorum.rs`.
 
-use super::{distant::Distant, facts::Facts, problem::Problem, tail::Tail};
+use super::{distant::Distant, facts::Facts, problem::Problem};
 use crate::config::{DATABASE_NAME, NEVER_SIGNED};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::{
@@ -42,21 +42,20 @@ pub struct HealthSnapshot {
     pub silent: Vec<AccountId>,
     /// The names that authorities had when they last answered.
     pub names: Vec<(AccountId, String)>,
-    /// This must be the last field that is encoded.
-    pub hearsay: Tail<Hearsay>,
+    /// What is known about other nodes besides their facts.
+    pub hearsay: Hearsay,
+    /// The last known version of each node.
+    pub versions: BTreeMap<AccountId, Version>,
     /// The nodes that were asked directly, if there were several.
     #[borsh(skip)]
     pub asked: Vec<AccountId>,
-    /// The last known version of each node. It is served separately, so that earlier releases can decode the rest.
-    #[borsh(skip)]
-    pub versions: BTreeMap<AccountId, Version>,
     /// Empty unless the network was started on this computer.
     #[borsh(skip)]
     pub recorded: Recorded,
 }
 
 /// What is known about other nodes besides their facts.
-#[derive(Clone, Debug, Default, PartialEq, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub struct Hearsay {
     /// What votes show about the authorities that could not be asked.
     distant: Distant,
@@ -167,10 +166,10 @@ impl HealthSnapshot {
 
         self.names.extend(other.names);
 
-        let Tail(Hearsay { distant, claimed_heights, set_aside }) = other.hearsay;
-        self.hearsay.0.distant.add(distant);
-        self.hearsay.0.claimed_heights.extend(claimed_heights);
-        self.hearsay.0.set_aside.extend(set_aside);
+        let Hearsay { distant, claimed_heights, set_aside } = other.hearsay;
+        self.hearsay.distant.add(distant);
+        self.hearsay.claimed_heights.extend(claimed_heights);
+        self.hearsay.set_aside.extend(set_aside);
     }
 
     /// Whether a node has answered, has failed to, or is a member.
@@ -321,13 +320,13 @@ impl HealthSnapshot {
             let seats = own.authorities.iter().map(|seat| seat.id);
             authorities = seats.filter(|id| !own.prevotes.contains(id)).collect();
         }
-        self.hearsay.0.distant = Distant::seen_at(own.account, authorities);
+        self.hearsay.distant = Distant::seen_at(own.account, authorities);
     }
 
     /// Whether a node that has not answered counts as connected to `group`, by way of others that have not either.
     fn is_heard_from_afar(&self, account: &AccountId, group: &[AccountId]) -> bool {
         self.facts(account).is_none()
-            && self.hearsay.0.distant.is_heard(account, group)
+            && self.hearsay.distant.is_heard(account, group)
             && !self.have_all_answered(group)
     }
 

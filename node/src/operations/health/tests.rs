@@ -265,7 +265,7 @@ fn nobody_is_advised_to_give_up_blocks_that_a_slow_peer_has_claimed() {
     let mut snapshot = sound();
     snapshot.nodes.pop();
     all(&mut snapshot, |node| node.may_vote = false);
-    snapshot.hearsay.0.claimed_heights.insert(id(4), 3_000);
+    snapshot.hearsay.claimed_heights.insert(id(4), 3_000);
 
     let sent: HealthSnapshot =
         borsh::from_slice(&borsh::to_vec(&snapshot).expect("bytes")).expect("a snapshot");

@@ -149,7 +149,7 @@ impl HealthSnapshot {
             Some(format!("the peer {name} is on a fork, at block {height}"))
         } else if top.saturating_sub(height) > NOTE_AFTER_BLOCKS {
             Some(format!("the peer {name} is at block {height} of {top}"))
-        } else if let Some(last) = self.hearsay.0.set_aside.get(&guest.account) {
+        } else if let Some(last) = self.hearsay.set_aside.get(&guest.account) {
             Some(format!(
                 "the peer {name} had a different history up to block {last}, and now follows this network. \
                  Its old blocks are in db.outdated in its folder. That happens when an older copy of a \
