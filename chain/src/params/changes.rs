@@ -66,6 +66,7 @@ changes! {
     608 ImmediateColdkeySwaps "A coldkey swaps itself at once, without an announcement.";
 
     // What clients see.
+    608 LimitedQueries "A node reads at most 1,000 storage keys in one query or subscription.";
     608 Interface608 "Clients get the calls, events, errors and storage of runtime 608.";
 }
 

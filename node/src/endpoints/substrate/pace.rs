@@ -10,14 +10,11 @@
 //!    stays for [`ANSWERS_BEFORE_GROWTH`] answers, in which the pause loses more than the next refusal
 //!    adds to it.
 
-use super::client::Cause;
+use super::{client::Cause, state::MAX_PAGE};
 use std::time::Duration;
 
 /// The least pause between two requests to a public node.
 pub(super) const PUBLIC_PAUSE: Duration = Duration::from_secs(1);
-
-/// A fork asks for at most this many values in one request.
-const MAX_PAGE: usize = 1_000;
 
 /// The smallest page that failures lead to (rule 2).
 const MIN_PAGE: usize = 100;

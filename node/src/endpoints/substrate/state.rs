@@ -30,13 +30,14 @@ use taonet_chain::{
         Edition, blake2_256,
         codec::{Decode, Encode},
     },
+    params::changes::Change,
 };
 
 /// The maximum number of keys in one answer of `state_getKeys` or `state_getPairs`, which have no pages.
 const MAX_KEYS: usize = 65_536;
 
-/// The maximum number of keys in a page.
-const MAX_PAGE: usize = 1_000;
+/// The maximum number of keys in a page and, since runtime 608, in a query or a subscription.
+pub(super) const MAX_PAGE: usize = 1_000;
 
 /// The maximum number of blocks that `state_queryStorage` goes through. Each costs as much as a request of its own.
 const MAX_QUERIED: u64 = 1_024;
@@ -136,12 +137,7 @@ impl Endpoint {
                 let prefix = params.optional_bytes(0)?.unwrap_or_default();
                 let after = params.optional_bytes(2)?;
                 let count: usize = params.required(1, "a number", as_number)?;
-                if count > MAX_PAGE {
-                    return Err(RpcError::new(
-                        4002,
-                        format!("count exceeds maximum value. value: {count}, max: {MAX_PAGE}"),
-                    ));
-                }
+                check_count(count)?;
 
                 let block = params.block(3)?;
                 self.at(block, move |at| {
@@ -160,7 +156,7 @@ impl Endpoint {
                 .boxed()
             }
             "state_queryStorageAt" => {
-                let keys = params.keys(0)?;
+                let keys = self.limited_keys(params)?;
                 self.at(params.block(1)?, move |at| Ok(vec![changes(runtime, at, &keys)?].into()))
             }
             "state_queryStorage" => return self.query_range(params).await,
@@ -168,6 +164,15 @@ impl Endpoint {
         };
 
         answer.await?
+    }
+
+    /// The keys of `state_queryStorageAt` or `state_subscribeStorage`, unless they are too many for the runtime's nodes.
+    pub(super) fn limited_keys(&self, params: &Params<'_>) -> Answer<Vec<Vec<u8>>> {
+        let keys = params.keys(0)?;
+        if self.context.genesis.runtime().has_change(Change::LimitedQueries) {
+            check_count(keys.len())?;
+        }
+        Ok(keys)
     }
 
     /// The runtime version, which tools need to decode the state and to sign. Only an injected fault changes it.
@@ -316,6 +321,16 @@ impl Endpoint {
         let hash = blocks::hash(view, &self.context, height)?.unwrap_or_default();
         Ok(errors::discarded(hex_text(&hash.0)))
     }
+}
+
+/// Refuses more than [`MAX_PAGE`] keys, with Substrate's code and message.
+fn check_count(count: usize) -> Answer<()> {
+    if count > MAX_PAGE {
+        let message = format!("count exceeds maximum value. value: {count}, max: {MAX_PAGE}");
+        let advice = format!("Ask for at most {MAX_PAGE} keys at a time, and name the same block each time.");
+        return Err(RpcError::new(4002, message).with_data(advice));
+    }
+    Ok(())
 }
 
 /// The value of a key. `polkadot-api` tells metadata apart by the hash of `:code`, where Substrate stores the runtime's

@@ -145,7 +145,7 @@ impl Subscriptions {
                 let transaction = self.endpoint.submit(params.bytes(0)?).await?;
                 ("author_extrinsicUpdate", Topic::Extrinsic(Watched::new(&transaction)))
             }
-            "state_subscribeStorage" => ("state_storage", self.storage(params.keys(0)?)?),
+            "state_subscribeStorage" => ("state_storage", self.storage(self.endpoint.limited_keys(params)?)?),
             "state_subscribeRuntimeVersion" => ("state_runtimeVersion", Topic::Version(None)),
             "chain_subscribeNewHeads" => ("chain_newHead", Topic::Heads),
             "chain_subscribeAllHeads" => ("chain_allHead", Topic::Heads),

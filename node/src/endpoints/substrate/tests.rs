@@ -18,7 +18,9 @@ use fuzzing::{Random, damaged, damaged_text, fuzz};
 use serde_json::{Value, json};
 use std::{fs, net::SocketAddr, os::unix::fs::PermissionsExt, sync::Arc};
 use taonet_api::ApiError;
-use taonet_chain::{DevOptions, Genesis, Keypair, extrinsic::codec::Encode, memory::MemoryChain};
+use taonet_chain::{
+    DevOptions, Genesis, Keypair, extrinsic::codec::Encode, memory::MemoryChain, params::runtimes,
+};
 use tempfile::TempDir;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -54,6 +56,18 @@ const NAME: &str = r#"{"jsonrpc":"2.0","id":1,"method":"system_name"}"#;
 
 /// Starts a node whose endpoint has two ports.
 async fn node(has_token: bool, allows_all_origins: bool) -> (TempDir, Handle, [SocketAddr; 2]) {
+    node_of(dev_genesis(), has_token, allows_all_origins).await
+}
+
+fn dev_genesis() -> Genesis {
+    Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }).with_newest_revision()
+}
+
+async fn node_of(
+    genesis: Genesis,
+    has_token: bool,
+    allows_all_origins: bool,
+) -> (TempDir, Handle, [SocketAddr; 2]) {
     let (folder, any) = (tempfile::tempdir().expect("a folder"), SocketAddr::from(([127, 0, 0, 1], 0)));
     let mut settings = Settings::default();
     settings.p2p.listen = vec![any.to_string()];
@@ -63,7 +77,6 @@ async fn node(has_token: bool, allows_all_origins: bool) -> (TempDir, Handle, [S
     fs::write(&file, TOKEN)
         .and_then(|()| fs::set_permissions(file, PermissionsExt::from_mode(0o600)))
         .expect("a file");
-    let genesis = Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }).with_newest_revision();
     let config = NodeConfig {
         dir: folder.path().into(),
         settings,
@@ -158,6 +171,31 @@ async fn a_websocket_message_that_is_too_large_is_refused_with_the_limit() {
     let Some(Ok(Message::Close(Some(frame)))) = socket.next().await else { panic!("no close frame") };
     assert_eq!(u16::from(frame.code), 1009);
     assert!(frame.reason.contains("exceeds 1048576 bytes"), "{frame}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn runtime_608_limits_the_keys_of_a_query_and_of_a_subscription() {
+    let keys = |count: u16| json!([Vec::from_iter((0..count).map(|key| format!("0x{key:04x}")))]);
+
+    for (number, is_limited) in [(495, false), (608, true)] {
+        let runtime = runtimes::Runtime::by_number(number).expect("a runtime");
+        let (_folder, node, [port, _]) = node_of(dev_genesis().with_runtime(runtime), false, false).await;
+
+        for method in ["state_queryStorageAt", "state_subscribeStorage"] {
+            for (count, is_refused) in [(1_000, false), (1_001, is_limited)] {
+                let mut socket = websocket(port, "/").await.expect("accepted");
+                let error = ask(&mut socket, &message(method, keys(count))).await["error"].take();
+
+                if is_refused {
+                    assert_eq!(error["code"], 4002, "{method}");
+                    assert_eq!(error["message"], "count exceeds maximum value. value: 1001, max: 1000");
+                } else {
+                    assert_eq!(error, Value::Null, "{method} of {count} keys under {number}");
+                }
+            }
+        }
+        node.stop().await.expect("stopped");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
