@@ -22,7 +22,8 @@ def test_generated_code_reads_a_balance(start):
 
 
 def test_the_manual_tests_a_subnet_with_generated_code(start, tmp_path):
-    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant", "--runtime", "latest")
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant", "--runtime", "608")
+    before = network.taonet("wallet balance sdk://Charlie")["balance"]
     crate = shutil.copytree(Path(__file__).with_name("subxt"), tmp_path / "subxt", copy_function=shutil.copy)
     environment = network.environment | {"CARGO_TARGET_DIR": os.environ["SUBXT_TARGET_DIR"]}
 
@@ -34,3 +35,4 @@ def test_the_manual_tests_a_subnet_with_generated_code(start, tmp_path):
 
     neurons = network.taonet("query metagraph 2")["neurons"]
     assert [neuron["incentive"] for neuron in neurons] == [0, 65_535]
+    assert network.taonet("wallet balance sdk://Charlie")["balance"] == before + 10**9

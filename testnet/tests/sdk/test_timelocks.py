@@ -8,7 +8,7 @@ import json
 import subprocess
 import sys
 import threading
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from importlib import import_module
 from importlib.metadata import version
@@ -33,6 +33,12 @@ HOTKEY, TEMPO = KEY.ss58_address, 20
 # SDK 10.5 cannot read a revealed text of fewer than 32 bytes.
 MODEL, NEWER = (f"https://models.example/{name}/weights.bin" for name in ("first", "second"))
 WALLET = SimpleNamespace(hotkey=KEY, coldkey=KEY, coldkeypub=KEY, unlock_hotkey=lambda: KEY)
+JOIN_AS_VALIDATOR = [
+    f"subnets register -u 1 -k //Bob -H {HOTKEY}",
+    f"stake add -u 1 -k //Bob -H {HOTKEY} --amount 5000",
+    "dev set-param 1 kappa 100raw",
+    "dev set-param 1 weights_set_rate_limit 0",
+]
 
 
 class Sdk:
@@ -113,11 +119,8 @@ def started():
     with Taonet() as taonet:
         net = taonet.up(None, "--bare", "--nodes", "1", *PIN, blocks="instant")
         for command in [
-            f"subnets register -u 1 -k //Bob -H {HOTKEY}",
-            f"stake add -u 1 -k //Bob -H {HOTKEY} --amount 5000",
-            "dev set-param 1 kappa 100raw",
+            *JOIN_AS_VALIDATOR,
             "dev set-param 1 commit_reveal_enabled 1",
-            "dev set-param 1 weights_set_rate_limit 0",
             "dev warp --epochs 1",
             "dev checkpoint ready",
         ]:
@@ -239,6 +242,22 @@ if CLIENT in (10, 11):
         arguments = [list(range(count)), [65_535] * count, 2**40, 100, 0, 1, 100, 20, 120, 1, 12.0, KEY.public_key]
         sealed, block = library.get_encrypted_commit_v2(*arguments)
         assert (len(sealed), block) == (len(real(*arguments)[0]), 203)
+
+    def test_weights_count_on_the_demo_under_runtime_608() -> None:
+        with Taonet() as taonet:
+            net = taonet.up(None, "--preset", "demo", "--bare", "--nodes", "4", runtime=608, blocks="instant")
+            for command in [*JOIN_AS_VALIDATOR, "dev warp --epochs 1 -u 1"]:
+                net.run(*command.split())
+
+            with closing(connected(net.sdk_url)) as client:
+                for is_timelocked, weights in [(False, {3: 0.25, 4: 0.75}), (True, {3: 0.6, 4: 0.4})]:
+                    net.run("dev", "set-param", 1, "commit_reveal_enabled", int(is_timelocked))
+                    client.set_weights(weights)
+                    assert bool(waiting(net)) == is_timelocked
+
+                    net.run("dev", "warp", "--epochs", 2, "-u", 1)
+                    neurons = net.metagraph(1).neurons
+                    assert {uid: neurons[uid].incentive for uid in weights} == pytest.approx(weights, abs=0.001)
 
 
 if CLIENT == 11:

@@ -1,6 +1,7 @@
 //! `taonet up --preset demo`, and the README's test in Rust.
 
-use crate::support::home::{Home, run, said};
+use crate::support::home::{Home, nodes, number, run, said, text};
+use serde_json::Value;
 use taonet_neuron::{Miner, Request, Result, Round, Subnet, Validator, Weights};
 use taonet_testkit::{Backend, Sim, SubnetSpec, Testnet};
 
@@ -98,6 +99,29 @@ fn the_demo_has_the_defaults_accounts_but_no_validator_that_pays() {
     assert_eq!(demo["network"]["accounts"], default["network"]["accounts"]);
     assert_eq!(demo["ethereum"]["accounts"], default["ethereum"]["accounts"]);
     assert!(default.to_string().contains("pays:8") && !demo.to_string().contains("pays:"));
+}
+
+#[test]
+fn under_runtime_608_the_demo_pays_miners_on_four_nodes() {
+    let home = Home::new();
+    let started = run(&home, "up -d --preset demo --runtime 608 --no-sync --blocks manual");
+    assert_eq!(started["runtime"], 608);
+
+    // Weights count from the epoch after them, and rewards become stake.
+    let height = number(&run(&home, "dev warp --epochs 2 --with-neurons"), "height");
+    for subnet in ["text", "hear", "see"] {
+        let metagraph = run(&home, &format!("query metagraph {subnet}"));
+        let neurons = metagraph["neurons"].as_array().expect("neurons");
+        let best = neurons.iter().max_by_key(|neuron| number(neuron, "incentive")).expect("a neuron");
+
+        assert!(text(best, "name").starts_with(subnet), "{best}");
+        assert!(number(best, "emission") > 0 && number(best, "alpha_stake") > 0, "{best}");
+    }
+
+    let block_of =
+        |node: &Value| run(&home, &format!("query block {height} --wait --rpc {}", text(node, "rpc")));
+    let hashes = Vec::from_iter(nodes(&started["network"]).iter().map(|node| block_of(node)["hash"].take()));
+    assert_eq!(hashes, vec![hashes[0].clone(); 4]);
 }
 
 #[test]

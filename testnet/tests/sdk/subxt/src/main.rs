@@ -1,4 +1,5 @@
-//! Bob publishes an axon, and Alice gives her weight to the neurons that have one. The argument is the node's URL.
+//! Bob publishes an axon. Alice gives her weight to the neurons that have one, and pays Charlie one TAO. The argument
+//! is the node's URL.
 
 use api::runtime_types::{
     pallet_subtensor::{
@@ -23,6 +24,7 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 const NETUID: u16 = 2;
 const PORT: u16 = 8091;
+const ONE_TAO: u64 = 1_000_000_000;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
@@ -40,6 +42,11 @@ async fn main() -> Result<()> {
 
     let events = send(&client, &calls.set_weights(NETUID, uids, vec![u16::MAX], 0), &dev::alice()).await?;
     assert!(events.has::<api::subtensor_module::events::WeightsSet>());
+
+    let transfer =
+        api::transactions().balances().transfer_keep_alive(dev::charlie().public_key().into(), ONE_TAO);
+    let events = send(&client, &transfer, &dev::alice()).await?;
+    assert!(events.has::<api::balances::events::Transfer>());
 
     check_reads(&client).await
 }
