@@ -388,6 +388,12 @@ calls! {
     /// Lets the sudo account replace a coldkey immediately.
     128 swap_coldkey SwapColdkey { old_coldkey: AccountId, new_coldkey: AccountId }
         costs 20_000, by ONLY_ANY, Governing;
+    /// Replaces the signer by another coldkey at once. This is `swap_coldkey` of runtime 608. The cost covers the
+    /// largest swap that is allowed, so that the call can be in a batch.
+    117 swap_coldkey_now SwapColdkeyNow { new_coldkey: AccountId } costs 40_000, by ONLY_ANY, Since608;
+    /// Lets one coldkey swap itself into the signer's account, or with `None` withdraws that consent.
+    118 allow_coldkey_swap_from AllowColdkeySwapFrom { source_coldkey: Option<AccountId> }
+        costs 100, by ONLY_ANY, Safe, Since608;
     /// Publishes a commitment of the signing hotkey. The field `ResetBonds` costs more, because it rewrites the bonds
     /// of every validator. So does a timelocked field, which must be decrypted.
     129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> }
@@ -451,7 +457,7 @@ calls! {
     /// Removes all proxies of the signer.
     168 remove_proxies RemoveProxies costs 200, by ONLY_ANY, Safe;
     /// Creates an account without a key, with the signer as its only proxy.
-    169 create_pure CreatePure { proxy_type: ProxyType, delay: u32, index: u16 } costs 200, by BROAD;
+    169 create_pure CreatePure { proxy_type: ProxyType, delay: u32, index: u16 } costs 200, by ONLY_ANY;
     /// Made by a pure account: removes all its proxies. The arguments are those of the event `PureCreated`.
     170 kill_pure KillPure { spawner: AccountId, proxy_type: ProxyType, index: u16, height: u32, ext_index: u32 }
         costs 200, by ONLY_ANY;
@@ -593,6 +599,13 @@ impl Call {
     pub fn exists_in(&self, runtime: u16) -> bool {
         let inner = self.inner_calls().map_or(&[][..], |inner| inner.calls);
         self.availability().includes(runtime) && inner.iter().all(|call| call.call().exists_in(runtime))
+    }
+
+    /// Whether the call is the *MEV shield*: mainnet's call that submits an encrypted transaction. It arrives as a
+    /// remark with its ciphertext.
+    pub(crate) fn is_shield(&self) -> bool {
+        // A ciphertext begins with a hash of 16 bytes, and the length of an encapsulated key of ML-KEM-768.
+        matches!(self, Call::Remark { bytes } if bytes.get(16..18) == Some(&1_088u16.to_le_bytes()[..]))
     }
 
     /// Whether the call exists on development networks only.

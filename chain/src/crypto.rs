@@ -12,7 +12,7 @@
 //!    checksum is the first two bytes of `blake2b-512("SS58PRE" ‖ 42 ‖ account)`.
 
 use crate::{KeyError, encoding::to_borsh};
-use blake2::{Blake2b512, Digest};
+use blake2::{Blake2b, Blake2b512, Digest, digest::consts::U16};
 use borsh::{BorshDeserialize, BorshSerialize};
 use curve25519_dalek::Scalar;
 use ed25519_dalek::{Signer, SigningKey, VerifyingKey};
@@ -175,6 +175,11 @@ impl<'de> Deserialize<'de> for Signature {
 pub struct AccountId(pub [u8; 32]);
 
 impl AccountId {
+    /// The key by which subtensor's storage sorts accounts, and so the order in which its rules visit them.
+    pub(crate) fn storage_order(&self) -> [u8; 16] {
+        Blake2b::<U16>::digest(self.0).into()
+    }
+
     /// Whether this account signed `bytes` in `domain`.
     ///
     /// ```

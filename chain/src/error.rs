@@ -690,6 +690,14 @@ call_errors! {
         "Use a larger amount.";
     1201 InvalidPoolLiquidityTaxBps InvalidArgument "The tax on pools is above 50 % a year."
         "Choose a value of at most 5000.";
+    1220 NewColdKeyIsSameWithOld InvalidArgument "The new coldkey is the same as the old coldkey."
+        "Name another coldkey.";
+    1221 ColdkeySwapDestinationNotAllowed NotAuthorized "The new coldkey is in use, and has not agreed to the swap."
+        "Choose an unused coldkey, or let the new coldkey run `taonet wallet swap-coldkey accept`.";
+    1222 ColdkeySwapDestinationReserved NotAuthorized "The account has agreed to replace a coldkey, so it is no hotkey."
+        "Use another hotkey.";
+    1223 ColdkeyIsGuarded NotAuthorized "A coldkey with a guard cannot swap itself, or a thief could take everything."
+        "Run `taonet guard remove`, and wait until that takes effect. Or ask governance to swap the coldkey.";
     1260 PrecompileNotModelled InvalidArgument
         "taonet does not model this function of a precompile, or it does not exist."
         "Compare the call with the book's page Precompiles.";

@@ -266,6 +266,8 @@ events! {
     Commitment { netuid: u16, who: AccountId } = 128,
     /// The new coldkey accepted an announced coldkey swap.
     ColdkeySwapAccepted { old_coldkey: AccountId, new_coldkey: AccountId } = 129,
+    /// A coldkey agreed to replace `source_coldkey`, or withdrew its consent.
+    ColdkeySwapAllowedFromSet { destination_coldkey: AccountId, source_coldkey: Option<AccountId> } = 119,
 
     /// A miner collected `amount` from a payment channel. After `fee` was deducted, the rest was used to buy `alpha`.
     PaymentCollected { netuid: u16, payer: AccountId, payee: AccountId, amount: Tao, fee: Tao, alpha: Alpha } =

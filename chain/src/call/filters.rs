@@ -6,8 +6,8 @@
 //! 1. Each row of `calls!` names one of the groups of types at the end of this file. `Any` may make all calls.
 //! 2. A filter checks only the call itself. The calls inside it are checked one by one when they are made.
 //! 3. A proxy can add or remove only a proxy whose type its own type [covers](ProxyType::covers).
-//! 4. These are the filters of subtensor's newest runtime, whichever runtime the network has. Only
-//!    `ledger::proxies::may_batch` depends on the runtime.
+//! 4. These are the filters of subtensor's newest runtime, whichever runtime the network has. The chain asks
+//!    `ledger::proxies::allows`, which knows where runtimes differ.
 
 use super::{BatchMode, Call};
 use crate::params::{Param, ParamId, WhoMaySet, availability::Availability};
@@ -57,7 +57,7 @@ impl ProxyType {
 
     /// Whether subtensor has retired this type. Such a proxy can be added, but can make no call.
     pub const fn is_deprecated(self) -> bool {
-        matches!(self, Senate | Triumvirate | Governance | RootWeights)
+        matches!(self, Senate | Triumvirate | Governance | RootWeights | GammaSpend)
     }
 
     /// Whether a proxy of this type may make `call`.
@@ -65,9 +65,9 @@ impl ProxyType {
         match (self, call) {
             (Any, _) => true,
             // Nearly every type may make an atomic batch, because the calls inside it are checked again.
-            (_, Call::Batch { mode: BatchMode::All, .. }) => {
-                !self.is_deprecated() && !matches!(self, GammaSpend | Lending)
-            }
+            (_, Call::Batch { mode: BatchMode::All, .. }) => !self.is_deprecated(),
+            // The transaction inside the shield has its own signature.
+            _ if call.is_shield() => !self.is_deprecated() && !matches!(self, Validate | Weights),
             (SmallTransfer, Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. }) => {
                 amount.units() < SMALL_TRANSFER
             }

@@ -160,6 +160,7 @@ impl Call {
             | SetChildren { .. } | SetChildkeyTake { .. } | SetAutoParentDelegationEnabled { .. } | SetIdentity { .. }
             | SwapHotkey { .. } | SwapHotkeyV2 { .. } | AnnounceColdkeySwap { .. } | SwapColdkeyAnnounced { .. }
             | DisputeColdkeySwap | ClearColdkeySwapAnnouncement | ResetColdkeySwap { .. } | AcceptColdkeySwap { .. }
+            | SwapColdkeyNow { .. } | AllowColdkeySwapFrom { .. }
             | SwapColdkey { .. } | SetCommitment { .. } | CollectPayment { .. } | CloseChannel { .. }
             | JoinAuthorities { .. } | LeaveAuthorities { .. } | UnjailAuthority { .. } | SetConsensusMode { .. }
             | DevFund { .. } | DevSetParam { .. } | DevImpersonate { .. } | DevSetMovingPrice { .. }

@@ -235,7 +235,7 @@ pub(super) fn check_creator(
     hotkey: &AccountId,
 ) -> Result<(), CallError> {
     ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
-    check_hotkey(hotkey)?;
+    check_hotkey(state, origin, hotkey)?;
 
     let start = params::network(state).network_registration_start_block;
     ensure(now >= start, CallError::SubNetRegistrationDisabled)?;

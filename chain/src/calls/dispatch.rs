@@ -30,6 +30,7 @@ use crate::{
         swaps::{
             coldkey as swap_coldkey,
             hotkey::{self as swap_hotkey, Swap},
+            immediate,
         },
         weight_batches, weight_prechecks, work,
     },
@@ -69,6 +70,7 @@ pub(crate) fn dispatch_as(
     check_development(state, call)?;
     restrictions::check_call(state, block.number, caller, call)?;
     weight_prechecks::check(state, block.number, caller.account, call)?;
+    keys::check_recipient(state, call)?;
     keys::check_room(state, caller.account, call)?;
 
     // The call runs as an attempt. If it fails, or exceeds a limit of its account, all its writes are undone.
@@ -79,10 +81,10 @@ pub(crate) fn dispatch_as(
         let result = execute(state, block, caller, call);
         events.extend(result.map_err(|error| owner::name_missing_subnet(state, caller, call, error))?);
 
-        // A hotkey that has lost too much stake stops lending stake weight to its children. `review` finds the
-        // changed stakes in the events. Inner calls have been reviewed one by one.
+        // A hotkey that has lost too much stake stops lending stake weight to its children. Inner calls have been
+        // reviewed one by one.
         if call.inner_calls().is_none() {
-            suspension::review(state, &events);
+            suspension::review(state, call, &events);
         }
 
         Ok(events)
@@ -235,6 +237,8 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::SwapColdkeyAnnounced { new_coldkey } => {
             swap_coldkey::swap_announced(state, now, origin, new_coldkey)
         }
+        Call::SwapColdkeyNow { new_coldkey } => immediate::swap(state, now, origin, new_coldkey),
+        Call::AllowColdkeySwapFrom { source_coldkey } => immediate::allow(state, origin, *source_coldkey),
         Call::DisputeColdkeySwap => swap_coldkey::dispute(state, now, origin),
         Call::ClearColdkeySwapAnnouncement => swap_coldkey::clear(state, now, origin),
         Call::AcceptColdkeySwap { old_coldkey } => swap_coldkey::accept(state, origin, old_coldkey),

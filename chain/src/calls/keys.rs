@@ -87,6 +87,13 @@ pub(super) fn added_hotkey(state: &dyn StateRead, origin: &AccountId, call: &Cal
     }
 }
 
+/// Checks that the call gives no stake to an account of the system.
+pub(super) fn check_recipient(state: &dyn StateRead, call: &Call) -> Result<(), CallError> {
+    let is_system =
+        call.stake_flow().and_then(|flow| flow.recipient).is_some_and(accounts::is_system_account);
+    ensure(!is_system || old_rules::keys::ignores_pallet_accounts(state), CallError::CannotUseSystemAccount)
+}
+
 /// If the call adds a hotkey to a coldkey's list of hotkeys, checks that the list has room for it.
 pub(crate) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call) -> Result<(), CallError> {
     let Some(added) = added_hotkey(state, origin, call) else { return Ok(()) };
@@ -131,7 +138,7 @@ fn uses_fewer(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId, mo
 /// Makes `coldkey` the owner of `hotkey` if the hotkey has no owner. If the hotkey itself signs the call, its current
 /// owner is removed first, provided that this owner has not used the hotkey.
 pub(super) fn try_associate(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) -> CallResult {
-    check_hotkey(hotkey)?;
+    check_hotkey(state, coldkey, hotkey)?;
 
     // A hotkey that signs this call itself can shed an owner that it never agreed to.
     let is_signed_by_hotkey = coldkey == hotkey;
@@ -252,21 +259,29 @@ pub(super) fn set_children(
 ) -> CallResult {
     let Position { coldkey, hotkey, netuid } = position;
 
-    let last = children::clock(state, netuid, &hotkey);
-    let limit = params::network(state).set_children_rate_limit;
-    ensure(has_waited(last, now, limit), CallError::TxRateLimitExceeded)?;
+    let is_old = old_rules::keys::has_slow_children(state);
+    if is_old {
+        let limit = params::network(state).set_children_rate_limit;
+        ensure(
+            has_waited(children::clock(state, netuid, &hotkey), now, limit),
+            CallError::TxRateLimitExceeded,
+        )?;
+    }
 
     ensure(netuid != ROOT, CallError::RegistrationNotPermittedOnRootSubnet)?;
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetNotExists)?;
     ensure(stakes::owner(state, &hotkey) == Some(coldkey), CallError::NonAssociatedColdKey)?;
 
     // The list itself must be valid.
+    ensure(links.len() <= children::MAX_CHILDREN || is_old, CallError::TooManyChildren)?;
     let distinct: BTreeSet<&AccountId> = links.iter().map(|(_, child)| child).collect();
     ensure(distinct.len() == links.len(), CallError::DuplicateChild)?;
     children::check(state, netuid, &hotkey, links)?;
 
-    // Lending needs a minimum stake, except for the subnet's owner hotkey. Removing all children is always allowed.
-    let is_exempt = links.is_empty() || subnet.owner_hotkey == Some(hotkey);
+    // Lending needs a minimum stake, except for the subnet's owner hotkey. Removing all children needs none.
+    let has_children = !children::children(state, netuid, &hotkey).is_empty()
+        || children::pending(state, netuid, &hotkey).is_some();
+    let is_exempt = (links.is_empty() && (has_children || is_old)) || subnet.owner_hotkey == Some(hotkey);
     let has_stake = is_exempt || children::reaches_threshold(state, &hotkey);
     ensure(has_stake, CallError::NotEnoughStakeToSetChildkeys)?;
 

@@ -159,7 +159,7 @@ pub(super) fn set_owner_hotkey(
     check_owner_rate(state, netuid, (OWNER_HOTKEY, rate), now)?;
     set_owner_clock(state, netuid, OWNER_HOTKEY, now);
 
-    check_hotkey(hotkey)?;
+    check_hotkey(state, origin.account, hotkey)?;
     let mut subnet = subnets::subnet(state, netuid).unwrap_or_default();
     if let Some(owner) = subnet.owner {
         ensure(stakes::is_new_or_owned(state, hotkey, &owner), CallError::NonAssociatedColdKey)?;

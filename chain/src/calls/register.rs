@@ -76,7 +76,7 @@ pub(super) fn burned_register(
         accounts::balance(state, origin)
     };
     ensure(funds >= total, CallError::NotEnoughBalanceToStake)?;
-    check_hotkey(hotkey)?;
+    check_hotkey(state, origin, hotkey)?;
     ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
 
     let slot = match uid {
@@ -165,7 +165,7 @@ pub(super) fn register_by_work(
     let is_own = historic::Work::new(&block_hash.0, &origin.0).seal(work.nonce) == work.seal.0;
     ensure(is_own && !registration::is_used(state, work.number, &work.seal), CallError::InvalidSeal)?;
 
-    check_hotkey(origin)?;
+    check_hotkey(state, coldkey, origin)?;
     ensure(stakes::is_new_or_owned(state, origin, coldkey), CallError::NonAssociatedColdKey)?;
 
     registration::use_up(state, work.number, &work.seal);
@@ -191,7 +191,7 @@ pub(super) fn root_register(
     let limits = params::subnet(state, ROOT);
     check_counts(&root.registrations, &limits)?;
     ensure(neurons::uid(state, ROOT, hotkey).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
-    check_hotkey(hotkey)?;
+    check_hotkey(state, origin, hotkey)?;
     let is_own = stakes::is_new_or_owned(state, hotkey, origin);
     ensure(is_own || !has_revised_checks(state), CallError::NonAssociatedColdKey)?;
 

@@ -100,11 +100,12 @@ pub(crate) fn check_for_pool(
     free_failures::check_commitment(state, &body.signer, &body.call).map_err(InvalidTransaction::Call)
 }
 
-/// Checks that the signer has an account, even if a stake or a real account pays, and that the fee leaves its payer the
+/// Checks that the signer has an account, unless a real account pays for it, and that the fee leaves its payer the
 /// existential deposit. Under runtime 495, a hotkey or an earlier transaction counts as an account.
 fn check_accounts(state: &dyn StateRead, body: &Body, needed: Tao) -> Result<(), InvalidTransaction> {
     let Body { signer, call, .. } = body;
     let exists = !accounts::balance(state, signer).is_zero()
+        || calls::payer(state, body) != signer && !old_rules::keys::has_first_proxies(state)
         || has_rule(state, RuntimeRule::RevisedPoolChecks)
             && (accounts::nonce(state, signer) > 0 || stakes::has_more_hotkeys(state, signer, 0));
 

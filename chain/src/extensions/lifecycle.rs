@@ -16,6 +16,7 @@ use super::{
 use crate::{
     Violation,
     crypto::AccountId,
+    error::{CallError, ensure},
     event::Event,
     state::{Overlay, StateRead},
 };
@@ -25,6 +26,18 @@ use taonet_subnets::amount::Alpha;
 /// inherits them.
 pub(crate) const INHERITED_TABLES: [u8; 1] = [CHANNELS_PREFIX];
 
+/// Checks that `hotkey` has not agreed to replace a coldkey. Otherwise a stranger could block that swap by owning it.
+pub(crate) fn check_hotkey(
+    state: &dyn StateRead,
+    coldkey: &AccountId,
+    hotkey: &AccountId,
+) -> Result<(), CallError> {
+    let is_reserved = swaps::allowed_source(state, hotkey).is_some()
+        && coldkey != hotkey
+        && crate::ledger::stakes::owner(state, hotkey).is_none();
+    ensure(!is_reserved, CallError::ColdkeySwapDestinationReserved)
+}
+
 /// Called when a hotkey is deregistered.
 pub(crate) fn forget_neuron(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     evm_keys::take(state, netuid, hotkey);
@@ -33,7 +46,6 @@ pub(crate) fn forget_neuron(state: &mut Overlay<'_>, netuid: u16, hotkey: &Accou
 /// Called when a new hotkey takes the place of an old one on a subnet.
 pub(crate) fn rename_neuron(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
     evm_keys::rename(state, netuid, old, new);
-    voting_power::rename(state, netuid, old, new);
 }
 
 /// Called when the dissolution of a subnet begins. Its pool still trades.

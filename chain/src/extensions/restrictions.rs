@@ -32,8 +32,8 @@ use crate::{
 /// The error for a fee above [`max_fee`].
 pub(crate) const FEE_NOT_ALLOWED: CallError = CallError::GuardLimitExceeded;
 
-/// Checks that `origin` may make this call now. A proxy's type, an announced coldkey swap and safe mode each restrict
-/// the calls.
+/// Checks that `origin` may make this call now. A proxy's type, an announced coldkey swap, safe mode and a guard each
+/// restrict the calls.
 pub(crate) fn check_call(
     state: &dyn StateRead,
     now: u64,
@@ -44,14 +44,14 @@ pub(crate) fn check_call(
     if !shields_due_swap(state, now, origin.account, call) {
         swaps::check_not_announced(state, origin.account, call)?;
     }
-    protection::check_safe_mode(state, now, origin, call)
+    protection::check_safe_mode(state, now, origin, call)?;
+    protection::check_swap(state, now, origin.account, call)
 }
 
-/// Whether the call is the MEV shield of a coldkey whose announced swap is due. The shield arrives as a remark with its
-/// ciphertext. It is refused while the owner must wait, because a thief could drain the coldkey through its fees.
+/// Whether the call is the MEV shield of a coldkey whose announced swap is due. The shield is refused while the owner
+/// must wait, because a thief could drain the coldkey through its fees.
 fn shields_due_swap(state: &dyn StateRead, now: u64, signer: &AccountId, call: &Call) -> bool {
-    // A ciphertext begins with a hash of 16 bytes, and the length of an encapsulated key of ML-KEM-768.
-    matches!(call, Call::Remark { bytes } if bytes.get(16..18) == Some(&1_088u16.to_le_bytes()[..]))
+    call.is_shield()
         && !old_rules::extrinsics::refuses_shielded_swaps(state)
         && swaps::announcement(state, signer).is_some_and(|swap| !swap.disputed && now >= swap.executable_at)
 }

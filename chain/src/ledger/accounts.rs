@@ -68,6 +68,11 @@ pub(crate) fn is_keyless(account: &AccountId) -> bool {
     [BURN_ACCOUNT, HOLDERS, DEPOSITS].contains(account) || is_subnet_account(account)
 }
 
+/// Whether an account is that of a subnet, or begins like those of subtensor's pallets.
+pub(crate) fn is_system_account(account: &AccountId) -> bool {
+    account.0.starts_with(b"modl") || is_subnet_account(account)
+}
+
 /// The free balance; zero if the account does not exist.
 pub fn balance(state: &dyn StateRead, account: &AccountId) -> Tao {
     BALANCES.read(state, account)

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. A hotkey lends fractions of its stake weight to at most five children. The fractions sum to at most 1. A hotkey
 //!    cannot be its own child, and none of its children can be its parent.
-//! 2. The call `set_children` creates a *request*, which is granted only after a cool-down. The cool-down prevents
-//!    rapid moves of stake weight between hotkeys.
+//! 2. The call `set_children` creates a *request*, which is granted only after a cool-down of at most one tempo. The
+//!    cool-down prevents rapid moves of stake weight between hotkeys.
 //! 3. A child keeps a part of the dividends that its parents' stake earns. This part is the childkey take.
 //! 4. Lent stake counts as the child's stake when epochs and dividends are computed. The stakers still own the stake.
 //! 5. Each link between a parent and a child is stored under both hotkeys. The order of the parents affects how
@@ -30,6 +30,7 @@ use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
     event::Event,
+    old_rules,
     params::runtimes::RuntimeRule,
     state::{Overlay, StateRead, table::tables},
 };
@@ -72,8 +73,7 @@ pub const MAX_PENDING: usize = 256;
 pub struct Pending {
     /// The requested children.
     pub children: Vec<Link>,
-    /// The last block of the cool-down. After this block, the request is granted as soon as the subnet's next epoch is
-    /// due.
+    /// The end of the cool-down. The request is granted at the subnet's first epoch from this block on.
     pub cool_down: u64,
 }
 
@@ -111,7 +111,12 @@ pub fn min_take(state: &dyn StateRead, netuid: u16) -> u16 {
 
 /// The part of its parents' dividends that a hotkey keeps, in 65,535ths. It is at least the subnet's minimum.
 pub fn take(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u16 {
-    CHILDKEY_TAKES.read(state, &(netuid, *hotkey)).max(min_take(state, netuid))
+    chosen_take(state, netuid, hotkey).max(min_take(state, netuid))
+}
+
+/// The childkey take that a hotkey has set, even if the subnet's minimum is now higher; 0 if it has set none.
+pub fn chosen_take(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u16 {
+    CHILDKEY_TAKES.read(state, &(netuid, *hotkey))
 }
 
 /// The block in which a hotkey last requested children on a subnet; 0 for never.
@@ -190,7 +195,8 @@ pub(crate) fn request(
     children: Vec<Link>,
     now: u64,
 ) -> Result<Option<Event>, CallError> {
-    let waits = params::subnet(state, netuid).subtoken_enabled;
+    let values = params::subnet(state, netuid);
+    let waits = values.subtoken_enabled;
     let has_room = !waits || make_room_for_request(state, netuid, hotkey);
     ensure(has_room || children.is_empty(), CallError::NotEnoughStakeToSetChildkeys)?;
 
@@ -199,17 +205,28 @@ pub(crate) fn request(
         return Ok(set(state, netuid, hotkey, children));
     }
 
-    let cool_down = now.saturating_add(params::network(state).pending_childkey_cooldown);
+    let longest = if old_rules::keys::has_slow_children(state) { u64::MAX } else { values.tempo.into() };
+    let cool_down = now.saturating_add(params::network(state).pending_childkey_cooldown.min(longest));
     PENDING_CHILDREN.put(state, &(netuid, *hotkey), &Pending { children: children.clone(), cool_down });
     Ok(Some(Event::SetChildrenScheduled { hotkey: *hotkey, netuid, block: cool_down, children }))
 }
 
-/// For subnet `netuid`, grants the requests whose cool-down ended before block `now`. A request that is no longer valid
-/// is dropped.
+/// For subnet `netuid`, grants the requests whose cool-down has ended. A request that is no longer valid is dropped.
 pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Vec<Event> {
     let is_started = params::subnet(state, netuid).subtoken_enabled;
-    let due: Vec<_> =
-        requests(state, netuid).filter(|(_, request)| request.cool_down < now || !is_started).collect();
+    let mut due: Vec<_> =
+        requests(state, netuid).filter(|(_, request)| request.cool_down <= now || !is_started).collect();
+
+    // The order decides between two requests that contradict each other.
+    if old_rules::keys::has_slow_children(state) {
+        due.retain(|(_, request)| request.cool_down < now || !is_started);
+    } else {
+        due.sort_by_cached_key(|(hotkey, _)| hotkey.storage_order());
+        // After a hotkey swap, a request can name its own hotkey.
+        for (hotkey, request) in &mut due {
+            request.children.retain(|(_, child)| child != hotkey);
+        }
+    }
 
     let mut events = Vec::new();
     for (hotkey, Pending { children, .. }) in due {
@@ -329,12 +346,11 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
     has_more
 }
 
-/// Moves the child key data on a subnet from `old` to `new`, for a hotkey swap. This data consists of the links, the
-/// childkey take, and the rate limit timers. Requests are updated too, if they were made by `old` or list `old` as a
-/// child. On root, the setting [`lends_to_new_subnets`] also moves.
+/// Moves the child key data on a subnet from `old` to `new`, for a hotkey swap: the links, the requests that were made
+/// by `old` or list it as a child, and the childkey take with the later of the two rate limits.
 ///
-/// The existing links of `new` are replaced. A request that becomes invalid is dropped when it is due. Fails with
-/// `InvalidChild` if `new` is a child or a parent of `old`.
+/// The existing links and the take of `new` are replaced. Fails if `new` is a child or a parent of `old`, or if the
+/// request of `old` is invalid for `new`.
 pub(crate) fn rename(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -349,28 +365,39 @@ pub(crate) fn rename(
     relink(state, netuid, new, sorted(&children), sorted(&parents));
 
     // Requests: that of the old hotkey, and those that name it as a child.
+    let is_old = old_rules::keys::has_first_hotkey_swaps(state);
+    if !is_old && let Some(request) = pending(state, netuid, old) {
+        check(state, netuid, new, &request.children)?;
+    }
     let from = (netuid, *old);
     let to = (netuid, *new);
     PENDING_CHILDREN.rename(state, &from, &to);
+
     let for_old = Vec::from_iter(requests(state, netuid).filter(|(_, request)| request.names(old)));
     for (hotkey, mut pending) in for_old {
-        for (_, child) in &mut pending.children {
-            if child == old {
-                *child = *new;
-            }
+        // The renamed child goes to the end of the list.
+        pending.children.sort_by_key(|(_, child)| child == old && !is_old);
+        for (_, child) in pending.children.iter_mut().filter(|(_, child)| child == old) {
+            *child = *new;
         }
         PENDING_CHILDREN.put(state, &(netuid, hotkey), &pending);
     }
 
+    if is_old {
+        CHILDKEY_TAKE_SET_AT.rename(state, &from, &to);
+    } else {
+        let later = take_set_at(state, netuid, old).max(take_set_at(state, netuid, new));
+        CHILDKEY_TAKE_SET_AT.put_or_remove(state, &to, &later);
+        CHILDKEY_TAKES.remove(state, &to);
+    }
     CHILDKEY_TAKES.rename(state, &from, &to);
     CHILDREN_CLOCKS.rename(state, &from, &to);
-    CHILDKEY_TAKE_SET_AT.rename(state, &from, &to);
-
-    if netuid == ROOT && !lends_to_new_subnets(state, old) {
-        set_lends_to_new_subnets(state, old, true);
-        set_lends_to_new_subnets(state, new, false);
-    }
     Ok(())
+}
+
+/// Moves a root validator's choice not to lend to new subnets to the hotkey that replaces it.
+pub(crate) fn move_opt_out(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
+    NO_AUTO_PARENT.rename(state, old, new);
 }
 
 fn contains(links: &[Link], hotkey: &AccountId) -> bool {

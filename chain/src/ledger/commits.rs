@@ -193,6 +193,11 @@ pub(crate) fn put_by_hash(
     HASH_COMMITS.put_or_remove(state, &(index, *hotkey), commits);
 }
 
+/// Removes the commits by hash of a swapped hotkey. Their hashes cover that hotkey, so no other can reveal them.
+pub(crate) fn forget_hashes(state: &mut Overlay<'_>, index: u16, hotkey: &AccountId) {
+    HASH_COMMITS.remove(state, &(index, *hotkey));
+}
+
 /// Moves the commits of a swapped hotkey to the new one.
 pub(crate) fn rename(state: &mut Overlay<'_>, index: u16, old: &AccountId, new: &AccountId) {
     HASH_COMMITS.rename(state, &(index, *old), &(index, *new));

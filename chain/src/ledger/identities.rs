@@ -213,6 +213,11 @@ pub(crate) fn forget_commitment(state: &mut Overlay<'_>, netuid: u16, hotkey: &A
     COMMITMENT_SPACE.remove(state, &(netuid, *hotkey));
 }
 
+/// Removes the record of a hotkey's last request to reset its bonds.
+pub(crate) fn forget_bonds_reset(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
+    BONDS_RESETS.remove(state, &(netuid, *hotkey));
+}
+
 /// Moves the commitment of a swapped hotkey to the new one.
 pub(crate) fn rename(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
     if let Some(moved) = commitment(state, netuid, old) {

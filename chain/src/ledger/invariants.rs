@@ -289,7 +289,13 @@ fn leftovers(state: &dyn StateRead) -> Vec<Violation> {
 /// Whether the table with this prefix may keep entries of a dissolved subnet. Two kinds of entries may stay: entries
 /// that the next subnet with this netuid inherits, and shares in empty pools.
 fn outlives(state: &dyn StateRead, prefix: u8, netuid: u16) -> bool {
-    let inherited = [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix(), OWNER_CLOCKS.prefix()];
+    let inherited = [
+        CREATIONS.prefix(),
+        REMAINS.prefix(),
+        AUTO_STAKE.prefix(),
+        stakes::AUTO_STAKERS.prefix(),
+        OWNER_CLOCKS.prefix(),
+    ];
     let shares = [STAKE_POOLS.prefix(), STAKE_SHARES.prefix(), SHARE_ORDER.prefix()];
     let is_empty = || stakes::share_pools(state, netuid).iter().all(|(_, pool)| pool.value.is_zero());
 

@@ -435,13 +435,18 @@ pub(crate) fn transfer(
     Ok(())
 }
 
-/// If the old coldkey of a swap has locked alpha, checks that the new coldkey accepts locked alpha or has no hotkeys.
+/// Under older runtimes, if the old coldkey of a swap has locked alpha, checks that the new coldkey accepts locked alpha
+/// or has no hotkeys.
 pub(crate) fn check_swap(
     state: &dyn StateRead,
     old: &AccountId,
     new: &AccountId,
     now: u64,
 ) -> Result<(), CallError> {
+    if !old_rules::keys::announces_coldkey_swaps(state) {
+        return Ok(());
+    }
+
     let is_unused =
         !old_rules::coldkey_swaps::locks_need_consent(state) && !stakes::has_more_hotkeys(state, new, 0);
     let is_accepted = is_unused || accepts_locked_alpha(state, new) || !has_mass(state, old, now);

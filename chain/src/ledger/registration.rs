@@ -55,9 +55,18 @@ pub(crate) fn burn_rule(params: &SubnetParams) -> BurnRule {
     }
 }
 
-/// Checks that `hotkey` is not a subnet's account, because such accounts cannot be used as hotkeys.
-pub(crate) fn check_hotkey(hotkey: &AccountId) -> Result<(), CallError> {
-    ensure(!accounts::is_subnet_account(hotkey), CallError::CannotUseSystemAccount)
+/// Checks that `coldkey` may use `hotkey` as a hotkey. It must be no account of the system.
+pub(crate) fn check_hotkey(
+    state: &dyn StateRead,
+    coldkey: &AccountId,
+    hotkey: &AccountId,
+) -> Result<(), CallError> {
+    if crate::old_rules::keys::ignores_pallet_accounts(state) {
+        return ensure(!accounts::is_subnet_account(hotkey), CallError::CannotUseSystemAccount);
+    }
+
+    ensure(!accounts::is_system_account(hotkey), CallError::CannotUseSystemAccount)?;
+    crate::extensions::lifecycle::check_hotkey(state, coldkey, hotkey)
 }
 
 /// Checks that another registration is allowed in this block and in this interval. An interval allows three times its

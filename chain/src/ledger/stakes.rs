@@ -21,7 +21,7 @@
 //! `STAKE_SHARES`.
 
 use super::{
-    baskets, neurons, params,
+    baskets, params,
     subnets::{self, ROOT, SubnetState},
 };
 use crate::{
@@ -29,7 +29,6 @@ use crate::{
     old_rules,
     state::{Overlay, StateRead, table::tables},
 };
-use std::collections::BTreeSet;
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::U64F64,
@@ -47,6 +46,7 @@ tables! {
     TAKE_SET_AT: Table<AccountId, u64> = 77, "When the take of a hotkey last changed.";
     SHARE_ORDER: Table<SharePlace, ()> = 78, "An index of all shares, by hotkey, coldkey and subnet.";
     ASSOCIATIONS: Table<(), u32> = 79, "The sequence number of the next entry of STAKING.";
+    AUTO_STAKERS: Table<(AccountId, u16, AccountId), ()> = 47, "An index of AUTO_STAKE by hotkey, since runtime 608.";
 }
 
 /// The key of a share: subnet, hotkey, coldkey.
@@ -78,6 +78,21 @@ pub fn staking_hotkeys(state: &dyn StateRead, coldkey: &AccountId) -> Vec<Accoun
         STAKING.iter_from(state, coldkey).map(|((_, hotkey), number)| (number, hotkey)).collect();
     hotkeys.sort_unstable();
     hotkeys.into_iter().map(|(_, hotkey)| hotkey).collect()
+}
+
+/// The hotkeys of a coldkey's list that it still owns, stakes to, holds basket shares of, or has chosen for auto-stake.
+pub fn hotkeys_in_use(state: &dyn StateRead, coldkey: &AccountId) -> Vec<AccountId> {
+    let choices = AUTO_STAKE.iter_from(state, coldkey).map(|(_, hotkey)| hotkey);
+    let chosen = Vec::from_iter(choices.filter(|hotkey| owner(state, hotkey).is_some()));
+
+    let mut hotkeys = staking_hotkeys(state, coldkey);
+    hotkeys.retain(|hotkey| {
+        owner(state, hotkey) == Some(*coldkey)
+            || netuids_of_stake(state, hotkey, coldkey).next().is_some()
+            || baskets::watermark(state, hotkey, coldkey) != 0
+            || chosen.contains(hotkey)
+    });
+    hotkeys
 }
 
 /// The part of dividends that a hotkey's owner keeps, if it was ever set.
@@ -293,6 +308,14 @@ pub(crate) fn note_staking(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey:
     }
 }
 
+/// Shortens a coldkey's list of hotkeys to [`hotkeys_in_use`].
+pub(crate) fn forget_unused(state: &mut Overlay<'_>, coldkey: &AccountId) {
+    let in_use = hotkeys_in_use(state, coldkey);
+    for hotkey in staking_hotkeys(state, coldkey).into_iter().filter(|hotkey| !in_use.contains(hotkey)) {
+        STAKING.remove(state, &(*coldkey, hotkey));
+    }
+}
+
 /// Makes a hotkey a delegate: stores the default take, unless the hotkey already has a stored take.
 pub(crate) fn become_delegate(state: &mut Overlay<'_>, hotkey: &AccountId) {
     if take(state, hotkey).is_none() {
@@ -308,7 +331,34 @@ pub(crate) fn set_take(state: &mut Overlay<'_>, hotkey: &AccountId, take: u16, b
 
 /// Sets a coldkey's auto-stake hotkey on a subnet (see [`auto_stake`]).
 pub(crate) fn set_auto_stake(state: &mut Overlay<'_>, coldkey: &AccountId, netuid: u16, hotkey: &AccountId) {
+    take_auto_stake(state, coldkey, netuid);
     AUTO_STAKE.put(state, &(*coldkey, netuid), hotkey);
+
+    if !old_rules::keys::has_first_hotkey_swaps(state) {
+        AUTO_STAKERS.put(state, &(*hotkey, netuid, *coldkey), &());
+        note_staking(state, coldkey, hotkey);
+    }
+}
+
+/// Removes a coldkey's auto-stake hotkey on a subnet, and returns it.
+pub(crate) fn take_auto_stake(
+    state: &mut Overlay<'_>,
+    coldkey: &AccountId,
+    netuid: u16,
+) -> Option<AccountId> {
+    let hotkey = AUTO_STAKE.get(state, &(*coldkey, netuid))?;
+    AUTO_STAKE.remove(state, &(*coldkey, netuid));
+    AUTO_STAKERS.remove(state, &(hotkey, netuid, *coldkey));
+    Some(hotkey)
+}
+
+/// The coldkeys that have chosen this auto-stake hotkey on a subnet, ascending.
+pub(crate) fn auto_stakers(
+    state: &dyn StateRead,
+    netuid: u16,
+    hotkey: &AccountId,
+) -> impl Iterator<Item = AccountId> {
+    AUTO_STAKERS.iter_from(state, &(*hotkey, netuid)).map(|((.., coldkey), ())| coldkey)
 }
 
 /// Stores an empty pool with a preset exchange rate. `shares_per_unit` is the number of shares that the first deposit
@@ -490,7 +540,13 @@ pub(crate) fn move_stakes(
     let dissolution = subnets::dissolution(state, netuid);
     let mut moved = 0u128;
 
-    for coldkey in holders(state, netuid, old).collect::<Vec<AccountId>>() {
+    // The order decides who gets the units that rounding leaves.
+    let mut coldkeys: Vec<AccountId> = holders(state, netuid, old).collect();
+    if !old_rules::keys::has_first_hotkey_swaps(state) {
+        coldkeys.sort_by_cached_key(AccountId::storage_order);
+    }
+
+    for coldkey in coldkeys {
         if baskets::is_escrow(state, &coldkey) || !follow_swap(state, &coldkey, old, new, replaces) {
             continue;
         }
@@ -513,16 +569,24 @@ pub(crate) fn move_stakes(
     }
 }
 
-/// If `old` has a lower take than `new`, gives that take to `new`. Otherwise a hotkey swap could suddenly raise the
-/// take that the moved stakers pay. The rate limit for changing the take then counts from the most recent change by
-/// either hotkey.
-pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
-    let take_of = |hotkey| take(state, hotkey).unwrap_or(DEFAULT_TAKE);
-    let old_take = take_of(old);
-    let clock = take_set_at(state, old).max(take_set_at(state, new));
-    if old_take < take_of(new) {
-        set_take(state, new, old_take, clock);
+/// Gives `new` the take of `old`, unless it has set a lower one.
+pub(crate) fn merge_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
+    if let Some(moved) = take(state, old) {
+        let lower = take(state, new).map_or(moved, |own| own.min(moved));
+        TAKES.put(state, new, &lower);
     }
+}
+
+/// Lets the rate limit on the take of `new` count from the later change of either hotkey's take.
+pub(crate) fn merge_take_clock(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
+    let later = take_set_at(state, old).max(take_set_at(state, new));
+    TAKE_SET_AT.put_or_remove(state, new, &later);
+}
+
+/// Removes the take of a hotkey.
+pub(crate) fn forget_take(state: &mut Overlay<'_>, hotkey: &AccountId) {
+    TAKES.remove(state, hotkey);
+    TAKE_SET_AT.remove(state, hotkey);
 }
 
 /// Moves the owner and the take of a swapped hotkey to the new one. If the new hotkey already has a lower take, the
@@ -533,25 +597,10 @@ pub(crate) fn rename(state: &mut Overlay<'_>, owner: &AccountId, old: &AccountId
     set_owner(state, new, owner);
 
     if take(state, new).is_some_and(|own| take(state, old).is_some_and(|moved| own < moved)) {
-        TAKES.remove(state, old);
-        TAKE_SET_AT.remove(state, old);
+        forget_take(state, old);
     } else {
         TAKES.rename(state, old, new);
         TAKE_SET_AT.rename(state, old, new);
-    }
-}
-
-/// Replaces `old` by `new` as the auto-stake hotkey of coldkeys on a subnet. Only coldkeys with neurons there are
-/// updated. Updating all coldkeys would be unbounded work, because any coldkey can set an auto-stake hotkey.
-pub(crate) fn redirect_auto_stake(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
-    let neurons = neurons::neurons(state, netuid);
-    let coldkeys: BTreeSet<AccountId> =
-        neurons.iter().filter_map(|neuron| owner(state, &neuron.hotkey)).collect();
-
-    for coldkey in coldkeys {
-        if AUTO_STAKE.get(state, &(coldkey, netuid)) == Some(*old) {
-            AUTO_STAKE.put(state, &(coldkey, netuid), new);
-        }
     }
 }
 
@@ -588,10 +637,10 @@ pub(crate) fn replace_coldkey(
     // The auto-stake settings.
     let netuids: Vec<u16> = AUTO_STAKE.iter_from(state, old).map(|((_, netuid), _)| netuid).collect();
     for netuid in netuids {
-        if keeps_own_settings {
-            AUTO_STAKE.remove(state, &(*old, netuid));
-        } else {
-            AUTO_STAKE.rename(state, &(*old, netuid), &(*new, netuid));
+        if let Some(hotkey) = take_auto_stake(state, old, netuid)
+            && !keeps_own_settings
+        {
+            set_auto_stake(state, new, netuid, &hotkey);
         }
     }
 }

@@ -1,17 +1,19 @@
-//! How hotkey swaps differed under revision 1. Under today's rules, each function here returns `None` or `false`.
+//! How hotkey swaps differed under revision 1, and under runtimes 425 and 495. Under today's rules, each function here
+//! returns `None` or `false`, and [`Swap`] is not used.
 
-use super::{Correction, lacks};
+use super::{Correction, keys::has_first_hotkey_swaps, lacks};
 use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
     ledger::{
-        accounts, added_params, authorities, baskets, children, claims, collateral, neurons, params,
+        accounts, added_params, authorities, baskets, children, claims, collateral, commits, epochs,
+        identities, locks, neurons, params,
         registration::check_hotkey,
         stakes,
-        subnets::{self, ROOT},
-        swaps,
+        subnets::{self, ROOT, Subnet},
+        swaps, voting_power,
     },
-    state::StateRead,
+    state::{Overlay, StateRead},
 };
 use taonet_subnets::amount::Tao;
 
@@ -57,7 +59,7 @@ fn check_as_before(
         ensure(!netuids.into_iter().any(has_collateral), CallError::KeepStakeBlockedByCollateral)?;
     }
 
-    check_hotkey(new)?;
+    check_hotkey(state, origin, new)?;
     ensure(netuid.is_none_or(|netuid| subnets::exists(state, netuid)), CallError::SubnetNotExists)?;
 
     // The new hotkey must have no slot on the swapped subnets. A slot on root is ignored if the hotkey does not lend
@@ -114,4 +116,87 @@ pub(crate) fn check_intervals(
 /// Whether more than `interval` blocks have passed since the block `last`, if there was one.
 fn has_waited(last: Option<u64>, now: u64, interval: u64) -> bool {
     last.is_none_or(|last| now.saturating_sub(last) > interval)
+}
+
+/// Whether the new hotkey's slot on root is no obstacle. A stranger may have registered it there, which shows in that
+/// it does not lend to new subnets.
+pub(crate) fn ignores_root_slot(state: &dyn StateRead, new: &AccountId) -> bool {
+    has_first_hotkey_swaps(state) && !children::lends_to_new_subnets(state, new)
+}
+
+/// Whether the new hotkey can take over on root. Only the signer's own root stake with it is an obstacle.
+pub(crate) fn is_clean_on_root(
+    state: &dyn StateRead,
+    origin: &AccountId,
+    new: &AccountId,
+    keep_stake: bool,
+) -> Option<bool> {
+    has_first_hotkey_swaps(state).then(|| {
+        stakes::stake(state, ROOT, new, origin).is_zero()
+            && claims::rates(state, new).is_empty()
+            && (keep_stake || baskets::basket(state, new).is_none())
+    })
+}
+
+/// A swap on one subnet under runtime 425 or 495.
+pub(crate) struct Swap<'a> {
+    pub(crate) old: &'a AccountId,
+    pub(crate) new: &'a AccountId,
+    pub(crate) keep_stake: bool,
+    /// Whether the links to parents and children fit into the block.
+    pub(crate) moves_links: bool,
+    /// Whether the locks fit into the block.
+    pub(crate) moves_locks: bool,
+}
+
+impl Swap<'_> {
+    /// Moves everything but links and stake. Commits, the commitment and the locks follow, even if the stake stays.
+    pub(crate) fn move_roles(&self, state: &mut Overlay<'_>, netuid: u16, now: u64) {
+        let Swap { old, new, .. } = *self;
+
+        // Only the owners of neurons get the new auto-stake hotkey.
+        if neurons::uid(state, netuid, old).is_some() {
+            for neuron in neurons::neurons(state, netuid) {
+                if let Some(coldkey) = stakes::owner(state, &neuron.hotkey)
+                    && stakes::auto_stake(state, &coldkey, netuid) == Some(*old)
+                {
+                    stakes::set_auto_stake(state, &coldkey, netuid, new);
+                }
+            }
+        }
+
+        if neurons::uid(state, netuid, new).is_none() {
+            neurons::rename(state, netuid, old, new);
+            voting_power::rename(state, netuid, old, new);
+        } else {
+            // Both hotkeys keep their slots on root (`ignores_root_slot`). The owner now uses the new one, so it lends.
+            children::set_lends_to_new_subnets(state, new, true);
+        }
+        if netuid == ROOT && self.moves_links {
+            children::move_opt_out(state, old, new);
+        }
+
+        identities::rename(state, netuid, old, new);
+        for index in epochs::indices(state, netuid) {
+            commits::rename(state, index, old, new);
+        }
+
+        let owned = subnets::subnet(state, netuid).filter(|subnet| subnet.owner_hotkey == Some(*old));
+        if self.moves_locks {
+            locks::swap_hotkey(state, netuid, old, new, now);
+        } else if owned.is_some() {
+            locks::swap_roles(state, netuid, old, new, now);
+        }
+        if let Some(subnet) = owned {
+            subnets::put_subnet(state, netuid, &Subnet { owner_hotkey: Some(*new), ..subnet });
+        }
+
+        // A lower take passes with the stake, and the rate limit counts from the later change.
+        let take = |hotkey| stakes::take(state, hotkey).unwrap_or(stakes::DEFAULT_TAKE);
+        let moved = take(old);
+        if !self.keep_stake && moved < take(new) {
+            let clock = stakes::take_set_at(state, old).max(stakes::take_set_at(state, new));
+            stakes::set_take(state, new, moved, clock);
+        }
+    }
 }

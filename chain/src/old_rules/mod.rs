@@ -35,6 +35,7 @@ pub(crate) mod dividends;
 pub(crate) mod emission;
 pub(crate) mod extrinsics;
 pub(crate) mod hotkey_swaps;
+pub(crate) mod keys;
 pub(crate) mod locks;
 pub(crate) mod pools;
 pub(crate) mod precompiles;

@@ -53,6 +53,7 @@ changes! {
     608 WholeCollateral "`add_collateral` locks all the alpha that it buys.";
     608 RefundedPurchases "A buyer gets back every RAO that the pool does not take.";
     608 PromptChildren "`set_children` has no rate limit, and takes effect after at most one tempo.";
+    608 SuspensionByCall "Only a sale, or a move to another hotkey, can suspend a parent.";
 
     // Weights, registration and subnets.
     608 FreeSplits "A split may burn or recycle any share, and give miners nothing.";
@@ -64,6 +65,9 @@ changes! {
 
     // Keys and proxies.
     608 ImmediateColdkeySwaps "A coldkey swaps itself at once, without an announcement.";
+    608 RevisedHotkeySwaps "A hotkey swap ends commits, keeps the later waits, and moves locks only with their stake.";
+    608 ProtectedAccounts "An account of a pallet is no hotkey, and receives no stake.";
+    608 RevisedProxies "Most proxies may carry the MEV shield, and only those of the type `Any` create pure accounts.";
 
     // What clients see.
     608 LimitedQueries "A node reads at most 1,000 storage keys in one query or subscription.";

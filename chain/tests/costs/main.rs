@@ -12,7 +12,7 @@ use taonet_chain::{
     calls::count_entries,
     state::{MemoryState, StateRead},
 };
-use world::{NOW, block, execute, latest, miners, prepared, rows, worlds};
+use world::{NOW, block, execute, latest, miners, newest, prepared, rows, worlds};
 
 /// What a write costs.
 const WRITE: u64 = 4;
@@ -55,7 +55,7 @@ impl StateRead for Counted<'_> {
 
 /// The names of the calls that `rows()` does not cover.
 fn without_row() -> Vec<String> {
-    let rows = [rows(), latest::rows(), miners::rows()];
+    let rows = [rows(), latest::rows(), miners::rows(), newest::rows()];
     let named: BTreeSet<&str> = rows.iter().flatten().map(|row| row.call.name()).collect();
     let all = (0..=u8::MAX).filter_map(|number| {
         // The call's number, followed by enough zero bytes to decode the fields of any call.

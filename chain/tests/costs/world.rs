@@ -8,6 +8,8 @@
 pub(crate) mod latest;
 #[path = "miners.rs"]
 pub(crate) mod miners;
+#[path = "newest.rs"]
+pub(crate) mod newest;
 #[path = "proxies.rs"]
 mod proxies;
 
@@ -219,8 +221,13 @@ impl Row {
 }
 
 /// Each row with the worst-case state of its runtime.
-pub(crate) fn worlds() -> [(MemoryState, Vec<Row>); 3] {
-    [(crowded(), rows()), (latest::crowded(), latest::rows()), (miners::crowded(), miners::rows())]
+pub(crate) fn worlds() -> [(MemoryState, Vec<Row>); 4] {
+    [
+        (crowded(), rows()),
+        (latest::crowded(), latest::rows()),
+        (miners::crowded(), miners::rows()),
+        (newest::crowded(), newest::rows()),
+    ]
 }
 
 /// A row for each call of the first runtime.

@@ -61,9 +61,9 @@ pub(crate) fn announcements(at: &BlockState<'_>, delegate: AccountId) -> WithDep
     with_deposit(all.collect(), Deposit::ANNOUNCEMENTS)
 }
 
-/// Whether clients are told that a type is retired.
+/// Whether clients are told that a type is retired. Older runtimes do not say so of `GammaSpend`.
 fn is_deprecated(kind: ProxyType, edition: Edition) -> bool {
-    kind.is_deprecated() || (kind == ProxyType::GammaSpend && edition >= Edition::Runtime608)
+    kind.is_deprecated() && (kind != ProxyType::GammaSpend || edition >= Edition::Runtime608)
 }
 
 /// All proxy types.
@@ -99,12 +99,8 @@ fn allowed(state: &dyn StateRead, proxy_type: ProxyType) -> Vec<CallInfo> {
     let edition = Edition::of(state);
     let mut all = Vec::new();
     for pallet in variants(RuntimeCall::type_info()) {
-        if pallet.name == "Utility" && !proxies::may_batch(state, proxy_type) {
-            continue;
-        }
-
         let calls = variants(calls::of_pallet(pallet.index, edition)).into_iter();
-        for call in calls.filter(|call| proxy_type.allows_numbers([pallet.index, call.index], edition)) {
+        for call in calls.filter(|call| proxy_type.allows_numbers(state, [pallet.index, call.index])) {
             let mut constraint = None;
             if proxy_type == ProxyType::SmallTransfer {
                 let amount =

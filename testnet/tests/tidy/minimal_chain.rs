@@ -42,7 +42,7 @@ const AROUND: &str = "
     genesis/localnet.rs: evm
     genesis/mod.rs: substrate
     old_rules/dividends.rs: collateral
-    old_rules/hotkey_swaps.rs: baskets collateral swaps
+    old_rules/hotkey_swaps.rs: baskets collateral for_contracts swaps
     old_rules/weights.rs: null
     query/keys.rs: protection swaps
     query/mined.rs: liquid null

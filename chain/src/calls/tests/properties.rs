@@ -228,6 +228,7 @@ proptest! {
 /// Calls that rarely or never succeed with random arguments. For example, some need a jailed authority, and some need a
 /// network that the token holders govern. Separate tests cover these calls.
 const RARE: &[&str] = &[
+    "SwapColdkeyNow",
     "DevRegisterAt",
     "DevSetStorage",
     "PowRegister",

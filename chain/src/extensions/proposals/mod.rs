@@ -325,6 +325,7 @@ fn needs_a_key(call: &Call) -> bool {
     matches!(
         call,
         Call::AnnounceColdkeySwap { .. }
+            | Call::SwapColdkeyNow { .. }
             | Call::SetGuard { .. }
             | Call::FreezeColdkey { coldkey: HOLDERS }
             | Call::WithdrawProposal { .. }

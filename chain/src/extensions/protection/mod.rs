@@ -25,6 +25,8 @@
 //!    swap. Freezing also removes the rescuer, so that the rescuer cannot freeze the coldkey again after the reset.
 //! 6. A call is *urgent* if it freezes its own signer, or executes the signer's announced swap. An urgent call can
 //!    always tip up to [`MAX_URGENT_TIP`], even if a thief has used up the limits of rules 1 and 4.
+//! 7. A coldkey with a limit or a rescuer cannot swap itself at once, because that would move everything before the
+//!    owner or the rescuer could react. The owner first removes the guard, which takes `coldkey_swap_delay` blocks.
 
 pub mod tables;
 #[cfg(test)]
@@ -59,6 +61,17 @@ pub(super) fn check_safe_mode(
     let is_allowed = !safe_mode(state).is_on(now)
         || call.is_safe(ensure_sudo(state, origin).is_ok(), &governance(state).account);
     ensure(is_allowed, CallError::SafeMode)
+}
+
+/// Checks that the call is not the immediate swap of a coldkey with a guard.
+pub(super) fn check_swap(
+    state: &dyn StateRead,
+    now: u64,
+    coldkey: &AccountId,
+    call: &Call,
+) -> Result<(), CallError> {
+    let is_guarded = || guards::guard(state, coldkey, now).terms != GuardTerms::default();
+    ensure(!matches!(call, Call::SwapColdkeyNow { .. }) || !is_guarded(), CallError::ColdkeyIsGuarded)
 }
 
 /// Checks the limit on an account's total tips during safe mode.

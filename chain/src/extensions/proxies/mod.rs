@@ -16,9 +16,9 @@
 //!    pass the filter of this proxy, and of every proxy around it.
 //! 3. The outer call succeeds even if the inner call fails. The event `ProxyExecuted` has the inner call's result.
 //! 4. Only a proxy of the type `Any` gets the rights that the real account has as governance.
-//! 5. The delegate pays the fee, unless the real account has agreed to pay it. The real account never pays a tip, and
-//!    pays nothing while it is frozen or has announced a swap. Under runtime 495, only a proxy of the type `Any` can
-//!    agree for it.
+//! 5. The delegate pays the fee, unless the real account has agreed to pay it. The real account never pays a tip, nor
+//!    for a call that the grant refuses, and pays nothing while it is frozen or has announced a swap. Under runtime
+//!    495, only a proxy of the type `Any` can agree for it.
 //! 6. A call without a fee has none through a proxy either. It counts as failed if the inner call fails.
 
 pub mod tables;
@@ -86,9 +86,7 @@ pub(super) fn act(
 
 /// Checks that all proxies through which a call has come allow it.
 pub(super) fn check_filter(state: &dyn StateRead, filter: Filter, call: &Call) -> Result<(), CallError> {
-    let is_batch = matches!(call, Call::Batch { .. });
-    let is_allowed = filter
-        .all(|proxy_type| proxy_type.allows(call) && (!is_batch || proxies::may_batch(state, proxy_type)));
+    let is_allowed = filter.all(|proxy_type| proxies::allows(state, proxy_type, call));
 
     // Under runtime 495, only a proxy of the type `Any` can make the real account pay fees.
     let needs_any = matches!(call, Call::SetRealPaysFee { pays_fee: true, .. }) && is_strict(state);
@@ -105,6 +103,18 @@ pub(super) fn check_grant(
     let grant = find(state, real, delegate, forced)?;
     ensure(grant.delay == 0, CallError::Unannounced)?;
     check_filter(state, Filter::OPEN.and(grant.proxy_type), call)
+}
+
+/// Like [`check_grant`], but also for all calls inside `call`.
+pub(super) fn check_grant_throughout(
+    state: &dyn StateRead,
+    (real, delegate): (&AccountId, &AccountId),
+    forced: Option<ProxyType>,
+    call: &Call,
+) -> Result<(), CallError> {
+    check_grant(state, (real, delegate), forced, call)?;
+    let mut inner = call.inner_calls().into_iter().flat_map(|inner| inner.calls);
+    inner.try_for_each(|one| check_grant_throughout(state, (real, delegate), forced, one.call()))
 }
 
 /// Whether proxies have the checks that runtime 495 has added.
@@ -260,26 +270,29 @@ pub(super) fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId 
     let mut payer = &body.signer;
     let mut call = &body.call;
 
-    let pays = |real: &AccountId, delegate: &AccountId| {
-        body.tip.is_zero()
+    // The real account of a proxy's call, if it pays for `delegate`.
+    let sponsor = |call: &'a Call, delegate: &AccountId| {
+        let Call::Proxy { real, force_proxy_type, call: inner } = call else { return None };
+        let is_granted =
+            || check_grant_throughout(state, (real, delegate), *force_proxy_type, inner.call()).is_ok();
+        let pays = body.tip.is_zero()
             && proxies::real_pays_fee(state, real, delegate)
             && swaps::announcement(state, real).is_none()
+            && (old_rules::keys::has_first_proxies(state) || is_granted());
+        pays.then_some((real, inner.call()))
     };
 
     // Follow nested proxy calls for as long as each real account pays for its delegate.
-    while let Call::Proxy { real, call: inner, .. } = call
-        && pays(real, payer)
-    {
+    while let Some((real, inner)) = sponsor(call, payer) {
         payer = real;
-        call = inner.call();
+        call = inner;
     }
 
-    // Behind a proxy, a batch passes the fee on if all its calls are for one real account.
+    // Behind a proxy, a batch passes the fee on if one real account pays for all its calls.
     if let Call::Batch { calls, .. } = call
         && *payer != body.signer
-        && let Some(Call::Proxy { real, .. }) = calls.first().map(crate::call::Inner::call)
-        && calls.iter().all(|inner| matches!(inner.call(), Call::Proxy { real: other, .. } if other == real))
-        && pays(real, payer)
+        && let Some((real, _)) = calls.first().and_then(|first| sponsor(first.call(), payer))
+        && calls.iter().all(|inner| sponsor(inner.call(), payer).is_some_and(|(other, _)| other == real))
     {
         return real;
     }

@@ -10,6 +10,7 @@ use crate::{
     crypto::{AccountId, Domain, Hash},
     extensions::substrate::extrinsic::blake2_256,
     ledger::added_params::has_rule,
+    old_rules,
     params::runtimes::RuntimeRule,
     state::{Overlay, StateRead, table::tables},
 };
@@ -103,10 +104,15 @@ pub fn call_hash(call: &Call) -> Hash {
     Hash::of_value(Domain::ANNOUNCED_CALL, call)
 }
 
-/// Whether the runtime lets a proxy of this type send the batches that its filter allows.
-pub fn may_batch(state: &dyn StateRead, proxy_type: ProxyType) -> bool {
-    !matches!(proxy_type, ProxyType::Weights | ProxyType::Validate)
-        || !has_rule(state, RuntimeRule::UnbatchedWeightProxies)
+/// Whether the network's runtime lets a proxy of this type make `call`.
+pub fn allows(state: &dyn StateRead, proxy_type: ProxyType, call: &Call) -> bool {
+    if let Some(old) = old_rules::keys::proxy_allows(state, proxy_type, call) {
+        return old;
+    }
+
+    let is_batch_of_weights =
+        matches!((proxy_type, call), (ProxyType::Weights | ProxyType::Validate, Call::Batch { .. }));
+    proxy_type.allows(call) && !(is_batch_of_weights && has_rule(state, RuntimeRule::UnbatchedWeightProxies))
 }
 
 /// The grants of a real account.

@@ -1,4 +1,5 @@
-//! Records of what has happened, which only clients and contracts read. No rule depends on them.
+//! Records of what has happened, which clients and contracts read. Only the immediate swap of a coldkey depends on
+//! one of them, the lineage.
 //!
 //! Rules:
 //! 1. Each epoch records what it has paid to the stakers of each hotkey, after all takes. This replaces the record of

@@ -367,6 +367,14 @@ impl Extrinsic {
         Vec::decode(&mut bytes).ok()
     }
 
+    /// Like [`encrypted`](Self::encrypted), for such a call directly inside `Proxy.proxy`.
+    pub fn encrypted_by_proxy(&self) -> Option<Vec<u8>> {
+        // The numbers of `Proxy.proxy` and of an address of the form `Id`, before the real account and the proxy type.
+        let mut bytes = self.parts().ok()?.call.strip_prefix(&[16, 0, 0])?;
+        <(AccountId, Option<crate::ProxyType>)>::decode(&mut bytes).ok()?;
+        Vec::decode(&mut bytes.strip_prefix(&ENCRYPTED)?).ok()
+    }
+
     /// The hash by which mainnet's tools know the extrinsic: BLAKE2b-256 of its bytes.
     pub fn hash(&self) -> Hash {
         blake2_256(&self.bytes)

@@ -18,12 +18,13 @@
 //! 5. A hotkey can have only one waiting call of each kind of [`Action`] for a subnet or mechanism ([`Tag`]). For native
 //!    transactions, and under runtime 495, this holds only for commits, of which the second must fail.
 
+use super::extrinsic::Extrinsic;
 use crate::{
     NetworkKind,
     calls::{keys, prelude::*},
     extensions::{for_contracts, proxies, restrictions::is_free, weight_prechecks},
     ledger::{params::Limits, swaps},
-    transaction::Transaction,
+    transaction::{Body, Transaction},
 };
 use std::collections::BTreeSet;
 
@@ -124,7 +125,52 @@ pub(crate) fn check_pool(
     if transaction.extrinsic().is_none() || old_rules::extrinsics::refuses_free_failures(state) {
         return Ok(());
     }
-    check_call(state, now, &transaction.body.signer, &transaction.body.call)
+
+    let Body { signer, call, .. } = &transaction.body;
+    let is_wrapper = call.inner_calls().is_some() && !transaction.extrinsic().is_some_and(Extrinsic::is_sudo);
+    if is_wrapper && is_free_on_mainnet(call) && !old_rules::keys::has_first_proxies(state) {
+        return check_wrapped(state, now, signer, call, &mut BTreeSet::new());
+    }
+    check_call(state, now, signer, call)
+}
+
+/// Whether mainnet takes no fee for a call. Unlike here, that includes changes of a take, and batches of such calls.
+fn is_free_on_mainnet(call: &Call) -> bool {
+    match call {
+        Call::Batch { calls, .. } => {
+            !calls.is_empty() && calls.iter().all(|one| is_free_on_mainnet(one.call()))
+        }
+        Call::Proxy { call, .. } => is_free_on_mainnet(call.call()),
+        Call::IncreaseTake { .. } | Call::DecreaseTake { .. } => true,
+        _ => call.is_free(),
+    }
+}
+
+/// Checks each call inside batches and proxies as if it came alone. `used` has the tags of the earlier ones.
+fn check_wrapped(
+    state: &dyn StateRead,
+    now: u64,
+    signer: &AccountId,
+    call: &Call,
+    used: &mut BTreeSet<Tag>,
+) -> Result<(), CallError> {
+    match call {
+        Call::Batch { calls, .. } => calls.iter().try_for_each(|one| {
+            ensure(!matches!(one.call(), Call::Batch { .. }), CallError::CallFiltered)?;
+            check_wrapped(state, now, signer, one.call(), used)
+        }),
+        Call::Proxy { real, force_proxy_type, call: inner } => {
+            proxies::check_grant_throughout(state, (real, signer), *force_proxy_type, inner.call())?;
+            swaps::check_not_announced(state, real, inner.call())?;
+            check_wrapped(state, now, real, inner.call(), used)
+        }
+        _ => {
+            check_call(state, now, signer, call)?;
+            let calls = weight_prechecks::single_calls(call).unwrap_or_default();
+            let tags = BTreeSet::from_iter(calls.iter().filter_map(|call| tag(state, signer, call)));
+            ensure(tags.into_iter().all(|tag| used.insert(tag)), CallError::TxRateLimitExceeded)
+        }
+    }
 }
 
 /// Whether subtensor's pool makes all checks of a call.

@@ -3,13 +3,14 @@
 //! A *parent* hotkey lends a part of its stake weight on a subnet to its *children*.
 //!
 //! Rules:
-//! 1. When a call takes stake from a hotkey that has children, the hotkey is *suspended* if its stake is then worth
-//!    less than `stake_threshold`. The suspension ends when a call adds enough stake. Prices and dividends alone
-//!    change nothing.
+//! 1. When a call sells stake of a hotkey that has children, or moves it to another hotkey, the hotkey is *suspended*
+//!    if its stake is then worth less than `stake_threshold`. The suspension ends when a call buys enough stake. Prices
+//!    and dividends alone change nothing.
 //! 2. Epochs and dividends ignore the children of a suspended hotkey, except on a subnet whose owner hotkey it is. The
 //!    links stay stored.
 
 use crate::{
+    call::{Call, stake_flow::Kind},
     crypto::AccountId,
     event::Event,
     ledger::{
@@ -17,6 +18,7 @@ use crate::{
         children::{self as links, Link},
         subnets,
     },
+    old_rules,
     state::{Overlay, StateRead, table::tables},
 };
 use std::collections::BTreeSet;
@@ -62,16 +64,19 @@ pub fn parents(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Vec<Li
     all
 }
 
-/// Starts or ends the suspension of the hotkeys whose stake these events of a call have changed.
-pub(crate) fn review(state: &mut Overlay<'_>, events: &[Event]) {
-    let mut lost = BTreeSet::new();
+/// Starts or ends the suspension of the hotkeys whose stake a call with these events has changed.
+pub(crate) fn review(state: &mut Overlay<'_>, call: &Call, events: &[Event]) {
+    let old_losses = old_rules::keys::weakened_hotkeys(state, events);
+    // A move within a subnet has the event of a purchase, but buys nothing.
+    let is_move_within =
+        call.stake_flow().is_some_and(|flow| matches!(flow.kind, Kind::Move(_)) && !flow.changes_subnet());
+    let counts_gains = !is_move_within || old_losses.is_some();
+
+    let mut lost = old_losses.unwrap_or_else(|| weakened_by(call).into_iter().collect());
     let mut gained = BTreeSet::new();
     for event in events {
         match *event {
-            Event::StakeRemoved { hotkey, .. }
-            | Event::AlphaBurned { hotkey, .. }
-            | Event::AlphaRecycled { hotkey, .. } => lost.extend([hotkey]),
-            Event::StakeAdded { hotkey, .. } | Event::BasketStakedIn { hotkey, .. } => {
+            Event::StakeAdded { hotkey, .. } | Event::BasketStakedIn { hotkey, .. } if counts_gains => {
                 gained.extend([hotkey]);
             }
             Event::HotkeySwapped { old_hotkey, new_hotkey, .. }
@@ -99,6 +104,18 @@ pub(crate) fn review(state: &mut Overlay<'_>, events: &[Event]) {
             SUSPENDED.put(state, hotkey, &());
         }
     }
+}
+
+/// The hotkey whose stake a call sells, or moves to another hotkey.
+fn weakened_by(call: &Call) -> Option<AccountId> {
+    let flow = call.stake_flow()?;
+    let (hotkey, _) = flow.from?;
+    let leaves = match flow.kind {
+        Kind::Sell | Kind::SellAll => true,
+        Kind::Move(_) => flow.to.is_some_and(|(other, _)| other != hotkey),
+        Kind::Buy | Kind::BuyAndBurn | Kind::Destroy => false,
+    };
+    leaves.then_some(*hotkey)
 }
 
 fn is_parent(state: &dyn StateRead, hotkey: &AccountId) -> bool {

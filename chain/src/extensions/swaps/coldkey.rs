@@ -1,8 +1,9 @@
-//! Swapping a coldkey (peripherals.md section 4).
+//! Swapping a coldkey by governance, or after an announcement (peripherals.md section 4). Runtime 608 takes no
+//! announcements. There a coldkey swaps itself through `immediate.rs`, which also uses `swap`.
 //!
-//! The usual path is `announce`, and later `swap_announced`. `check_successor` decides who may be the new coldkey, and
-//! `swap` moves everything. `dispatch` undoes the writes of a call that fails. `tables.rs`, here called `swaps::`,
-//! stores announcements and restricts the calls of a coldkey that has one.
+//! The path of an announcement is `announce`, and later `swap_announced`. `check_successor` decides who may be the new
+//! coldkey, and `swap` moves everything. `dispatch` undoes the writes of a call that fails. `tables.rs`, here called
+//! `swaps::`, stores announcements and restricts the calls of a coldkey that has one.
 //!
 //! The mempool runs only `check_announced` instead of the whole swap, so that function must find the reasons why `swap`
 //! would fail. `count` prices the swap in advance, and must be kept in step with `move_stakes`.
@@ -100,6 +101,8 @@ fn split_hotkeys(state: &dyn StateRead, old: &AccountId) -> (Vec<AccountId>, Vec
 
 /// Announces that the coldkey with this hash will replace `origin`.
 pub(crate) fn announce(state: &mut Overlay<'_>, now: u64, origin: &AccountId, hash: Hash) -> CallResult {
+    ensure(old_rules::keys::announces_coldkey_swaps(state), CallError::Deprecated)?;
+
     let network = params::network(state);
     let mut events = Vec::new();
     match swaps::announcement(state, origin) {
@@ -165,6 +168,7 @@ pub(crate) fn swap_announced(
     new: &AccountId,
 ) -> CallResult {
     check_announced(state, now, origin, new)?;
+    records::swap_coldkey(state, origin, new);
     swap(state, now, origin, new)
 }
 
@@ -180,6 +184,7 @@ pub(crate) fn swap_by_root(
 
     let is_rescue = *origin.account == HOLDERS || swaps::is_frozen(state, old);
     check_successor(state, now, old, new, is_rescue)?;
+    records::swap_coldkey(state, old, new);
     swap(state, now, old, new)
 }
 
@@ -227,7 +232,12 @@ fn allows_merging(state: &dyn StateRead) -> bool {
 
 /// Checks a successor that has not agreed, under runtime 495: it must be no hotkey and have no lock, and the swap must
 /// not be very large.
-fn check_merge(state: &dyn StateRead, now: u64, old: &AccountId, new: &AccountId) -> Result<(), CallError> {
+pub(super) fn check_merge(
+    state: &dyn StateRead,
+    now: u64,
+    old: &AccountId,
+    new: &AccountId,
+) -> Result<(), CallError> {
     ensure(stakes::owner(state, new).is_none(), CallError::NewColdKeyIsHotkey)?;
     ensure(!locks::has_mass(state, new, now), CallError::ActiveLockExists)?;
 
@@ -240,7 +250,7 @@ fn check_merge(state: &dyn StateRead, now: u64, old: &AccountId, new: &AccountId
 }
 
 /// Moves everything of `old` to `new`.
-fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> CallResult {
+pub(super) fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> CallResult {
     let swapped = vec![Event::ColdkeySwapped { old_coldkey: *old, new_coldkey: *new }];
     if old == new && allows_merging(state) {
         swaps::set_announcement(state, old, None);
@@ -253,7 +263,6 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
     // Open proposals keep counting the locks as they were, and the votes pass to the new coldkey.
     proposals::swap_coldkey(state, old, new);
     identities::move_identity(state, old, new);
-    records::swap_coldkey(state, old, new);
 
     for netuid in subnets::netuids(state) {
         if let Some(subnet) = subnets::subnet(state, netuid).filter(|subnet| subnet.owner == Some(*old)) {
@@ -265,10 +274,19 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
     let is_complete = move_stakes(state, old, new);
     crate::ledger::collateral::swap_coldkey(state, old, new);
 
-    // The balance moves last.
-    let all = accounts::balance(state, old);
+    // The balance moves last. An account with deposits keeps its existential deposit.
+    let is_old = old_rules::keys::announces_coldkey_swaps(state);
+    let stays = !is_old && !accounts::reserved(state, old).is_zero();
+    let all = if stays { accounts::spendable(state, old) } else { accounts::balance(state, old) };
     accounts::transfer(state, old, new, all)?;
-    if !old_rules::coldkey_swaps::leaves_clock(state) {
+
+    if !is_old {
+        for netuid in subnets::netuids(state) {
+            swaps::move_subnet_clock(state, netuid, old, new);
+        }
+        swaps::set_allowed_source(state, old, None);
+        swaps::set_allowed_source(state, new, None);
+    } else if !old_rules::coldkey_swaps::leaves_clock(state) {
         swaps::set_clock(state, new, now);
     }
 

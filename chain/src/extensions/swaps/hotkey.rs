@@ -8,21 +8,21 @@
 //! not only the fee, but also what moves.
 //!
 //! Rules:
-//! 1. The new hotkey takes over the old hotkey's slot (UID). It also gets the published addresses, the weight commits,
-//!    the child and parent links, the takes, the locks and the stake. If the old hotkey was a subnet's owner hotkey or
-//!    a miner's auto-stake hotkey, the new hotkey takes over that role.
+//! 1. The new hotkey takes over the old hotkey's slot (UID). It also gets the published addresses, the child and parent
+//!    links, the takes, the stake with its locks, and the role of an owner hotkey or an auto-stake hotkey. The old
+//!    hotkey's commitment and its commits by hash end.
 //! 2. On root, the new hotkey also gets the unclaimed root dividends. The swap fails if the new hotkey already has root
 //!    dividends. If root stake moves, the old hotkey stops being a candidate for authority. The candidacy does not
 //!    move, because the candidate's node still signs with the old key. If the old hotkey is jailed, the new hotkey is
 //!    jailed too. The swap fails if it would move stake that can still be slashed.
 //! 3. In a swap on all subnets, the new hotkey also inherits the old hotkey's delegate take and owner.
-//! 4. With `keep_stake`, stake and dividends stay with the old hotkey. The old hotkey then keeps its owner, because
-//!    nobody can unstake from a hotkey without an owner. Collateral cannot stay, so it forbids `keep_stake`.
-//! 5. A swap never raises the take that the stakers pay.
-//! 6. Strangers must not be able to block a swap. They can register any hotkey on root, stake to it, and lock stake for
-//!    it. So a swap succeeds even if a stranger has registered the new hotkey on root. Also, a swap with `keep_stake`
-//!    always fits into a block. If there are too many locks or links, such a swap moves only those on the lowest
-//!    netuids. The rest stay with the old hotkey.
+//! 4. With `keep_stake`, stake, locks and dividends stay with the old hotkey. The old hotkey then keeps its owner,
+//!    because nobody can unstake from a hotkey without an owner. Collateral cannot stay, so it forbids `keep_stake`.
+//! 5. A swap never raises a take that the stakers pay. Stake that has moved stays for `hotkey_swap_interval` blocks, so
+//!    that its stakers can leave.
+//! 6. Strangers must not be able to block a swap, although they can stake to any hotkey and make it their child. So a
+//!    swap with `keep_stake` always fits into a block. If there are too many links, such a swap moves only those on the
+//!    lowest netuids. The rest stay with the old hotkey.
 //! 7. Each staker has a bounded list of the hotkeys that it stakes to. Swaps must not fill that list. In a swap on all
 //!    subnets, the new hotkey replaces the old hotkey in that list. A swap on one subnet adds the new hotkey to the
 //!    list. If a staker's list is already at least half full, that staker's stake stays with the old hotkey instead.
@@ -30,7 +30,7 @@
 use crate::{
     call::HOTKEY_SWAP_COST,
     calls::prelude::*,
-    ledger::{baskets, collateral, records, swaps},
+    ledger::{baskets, collateral, records, swaps, voting_power},
 };
 use std::collections::BTreeSet;
 
@@ -177,6 +177,7 @@ fn count_stakers(
     let stakers = || stakes::holders(state, netuid, swap.old).chain(former.iter().copied());
     meter.add(PER_STAKE.saturating_add(watermarks), stakers());
     meter.add(watermarks, stakes::holders(state, netuid, swap.new));
+    meter.add(PER_STAKE, stakes::auto_stakers(state, netuid, swap.old));
 
     // A swap on one subnet also reads each staker's list of hotkeys, to add the new hotkey.
     if swap.netuid.is_some() {
@@ -201,8 +202,12 @@ pub(crate) fn swap_hotkey(
 
     let cost = if swap.netuid.is_some() { network.key_swap_on_subnet_cost } else { network.key_swap_cost };
     let limited_subnets = check_intervals(state, now, origin, swap)?;
-    let paid = pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?;
-    swaps::set_clock(state, origin, now);
+    let mut events = vec![pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?];
+    if old_rules::keys::has_first_hotkey_swaps(state) {
+        swaps::set_clock(state, origin, now);
+    } else {
+        protect_stakers(state, now, origin, swap)?;
+    }
 
     let staying = if swap.keep_stake {
         count_without_stake(state, swap, &mut CostMeter::new(u64::MAX))
@@ -213,10 +218,11 @@ pub(crate) fn swap_hotkey(
     // The swap on one subnet.
     if let Some(netuid) = swap.netuid {
         stakes::own(state, swap.new, origin);
-        swap_on(state, netuid, swap, staying, now)?;
+        events.extend(swap_on(state, netuid, swap, staying, now)?);
         swaps::set_subnet_clock(state, netuid, origin, now);
         records::swap_hotkey(state, netuid, swap.old, swap.new);
-        return Ok(vec![paid, Event::HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid }]);
+        events.push(Event::HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid });
+        return Ok(events);
     }
 
     // The swap on all subnets.
@@ -227,7 +233,7 @@ pub(crate) fn swap_hotkey(
         {
             records::swap_hotkey(state, netuid, swap.old, swap.new);
         }
-        swap_on(state, netuid, swap, staying, now)?;
+        events.extend(swap_on(state, netuid, swap, staying, now)?);
     }
 
     for netuid in limited_subnets {
@@ -240,11 +246,51 @@ pub(crate) fn swap_hotkey(
     } else {
         stakes::rename(state, origin, swap.old, swap.new);
     }
-    Ok(vec![paid, Event::HotkeySwapped { coldkey, old_hotkey, new_hotkey }])
+    events.push(Event::HotkeySwapped { coldkey, old_hotkey, new_hotkey });
+    Ok(events)
+}
+
+/// Applies rule 5, before anything moves.
+fn protect_stakers(
+    state: &mut Overlay<'_>,
+    now: u64,
+    origin: &AccountId,
+    swap: &Swap<'_>,
+) -> Result<(), CallError> {
+    let Swap { old, new, .. } = *swap;
+    stakes::merge_take_clock(state, old, new);
+    if swap.keep_stake {
+        return Ok(());
+    }
+
+    let until = now.saturating_add(params::network(state).hotkey_swap_interval);
+    for netuid in swap.netuids(state) {
+        if stakes::holders(state, netuid, old).next().is_some() {
+            let may_move = now >= swaps::stake_stays_until(state, netuid, old);
+            ensure(may_move, CallError::HotKeySwapOnSubnetIntervalNotPassed)?;
+            swaps::keep_stake_until(state, netuid, new, until);
+        }
+    }
+
+    // In a swap on one subnet, the take passes only if somebody other than the owner follows the swap.
+    let moves_others = |netuid| {
+        stakes::holders(state, netuid, old)
+            .filter(|coldkey| netuid == ROOT || !stakes::is_of_basket(coldkey))
+            .chain(stakes::auto_stakers(state, netuid, old))
+            .chain(locks::lockers(state, netuid, old))
+            .any(|coldkey| coldkey != *origin)
+    };
+    if swap.netuid.is_none_or(moves_others) {
+        stakes::merge_take(state, old, new);
+    }
+    if swap.netuid.is_none() {
+        stakes::forget_take(state, old);
+    }
+    Ok(())
 }
 
 /// Checks that `hotkey_swap_interval` has passed on the subnet that the swap names, or else on those on which the old
-/// hotkey has a UID or children. Returns these subnets.
+/// hotkey has a UID or children, or is the owner hotkey. Returns these subnets.
 fn check_intervals(
     state: &dyn StateRead,
     now: u64,
@@ -256,9 +302,12 @@ fn check_intervals(
     }
 
     // A swap on all subnets has to wait only for those in which the old hotkey takes part.
+    let leads = |subnet: Subnet| subnet.owner == Some(*origin) && subnet.owner_hotkey == Some(*swap.old);
     let takes_part = |netuid| {
         neurons::uid(state, netuid, swap.old).is_some()
             || !children::children(state, netuid, swap.old).is_empty()
+            || (subnets::subnet(state, netuid).is_some_and(leads)
+                && !old_rules::keys::has_first_hotkey_swaps(state))
     };
     let mut netuids = swap.netuids(state);
     netuids.retain(|netuid| swap.netuid.is_some() || takes_part(*netuid));
@@ -312,10 +361,9 @@ fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -
     let has_waited = is_per_subnet || limit == 0 || has_waited(swaps::clock(state, origin), now, limit);
     ensure(has_waited, CallError::HotKeySetTxRateLimitExceeded)?;
 
-    // The new hotkey must have no slot where it is swapped in. A slot on root that a stranger has registered for it
-    // does not count. Such a hotkey is recognized by not lending to new subnets.
+    // The new hotkey must have no slot where it is swapped in.
     let is_swapped_on = |on| netuid.is_none_or(|netuid| netuid == on);
-    let counts = |on| on != ROOT || children::lends_to_new_subnets(state, new);
+    let counts = |on| on != ROOT || !old_rules::hotkey_swaps::ignores_root_slot(state, new);
     let mut slots = neurons::registrations(state, new).into_iter().map(|(on, _)| on);
     let has_slot = slots.any(|on| is_swapped_on(on) && counts(on));
     ensure(!has_slot, CallError::HotKeyAlreadyRegisteredInSubNet)?;
@@ -324,10 +372,10 @@ fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -
     if !is_swapped_on(ROOT) {
         return Ok(());
     }
-    // The new hotkey must not have root dividends of its own, because it gets those of the old one.
-    let is_clean = stakes::stake(state, ROOT, new, origin).is_zero() && claims::rates(state, new).is_empty();
-    let has_room_for_basket = keep_stake || baskets::basket(state, new).is_none();
-    ensure(is_clean && has_room_for_basket, CallError::NewHotKeyNotCleanForRootSwap)?;
+    // The new hotkey must have no root stake and no basket of its own, because it gets those of the old one.
+    let is_clean = old_rules::hotkey_swaps::is_clean_on_root(state, origin, new, keep_stake)
+        .unwrap_or_else(|| stakes::root_stake(state, new).is_zero() && baskets::basket(state, new).is_none());
+    ensure(is_clean, CallError::NewHotKeyNotCleanForRootSwap)?;
 
     // An authority's stake must stay where it can be slashed.
     let is_bound = !keep_stake && authorities::is_slashable(state, old, origin, now);
@@ -347,48 +395,25 @@ fn check_keys(state: &dyn StateRead, origin: &AccountId, swap: &Swap<'_>) -> Res
         && swap.netuids(state).into_iter().any(has_collateral);
     ensure(!is_blocked, CallError::KeepStakeBlockedByCollateral)?;
 
-    check_hotkey(new)
+    check_hotkey(state, origin, new)
 }
 
 /// Moves everything on one subnet.
-fn swap_on(
-    state: &mut Overlay<'_>,
-    netuid: u16,
-    swap: &Swap<'_>,
-    staying: Staying,
-    now: u64,
-) -> Result<(), CallError> {
+fn swap_on(state: &mut Overlay<'_>, netuid: u16, swap: &Swap<'_>, staying: Staying, now: u64) -> CallResult {
     let Swap { old, new, keep_stake, .. } = *swap;
 
-    if neurons::uid(state, netuid, old).is_some() {
-        stakes::redirect_auto_stake(state, netuid, old, new);
-    }
-    if neurons::uid(state, netuid, new).is_none() {
-        neurons::rename(state, netuid, old, new);
-    } else {
-        // Both hotkeys have a slot on root, and each keeps its slot. When a stranger registers a hotkey on root, that
-        // hotkey does not lend its stake weight to new subnets. `check` accepts a registered new hotkey only if this
-        // lending is off. The owner now uses the hotkey, so lending is turned on.
-        children::set_lends_to_new_subnets(state, new, true);
-    }
-
-    identities::rename(state, netuid, old, new);
-    for index in epochs::indices(state, netuid) {
-        commits::rename(state, index, old, new);
-    }
-
-    if staying.links.is_none_or(|first| netuid < first) {
+    let moves_links = staying.links.is_none_or(|first| netuid < first);
+    if moves_links {
         children::rename(state, netuid, old, new)?;
     }
 
-    let owned = subnets::subnet(state, netuid).filter(|subnet| subnet.owner_hotkey == Some(*old));
-    if staying.locks.is_none_or(|first| netuid < first) {
-        locks::swap_hotkey(state, netuid, old, new, now);
-    } else if owned.is_some() {
-        locks::swap_roles(state, netuid, old, new, now);
-    }
-    if let Some(subnet) = owned {
-        subnets::put_subnet(state, netuid, &Subnet { owner_hotkey: Some(*new), ..subnet });
+    let mut events = Vec::new();
+    if old_rules::keys::has_first_hotkey_swaps(state) {
+        let moves_locks = staying.locks.is_none_or(|first| netuid < first);
+        let old_swap = old_rules::hotkey_swaps::Swap { old, new, keep_stake, moves_links, moves_locks };
+        old_swap.move_roles(state, netuid, now);
+    } else {
+        events.extend(move_roles(state, netuid, swap, now));
     }
 
     // Finally the stake, with the dividends and the collateral that belong to it. `move_claims` reads the stakers of
@@ -398,12 +423,45 @@ fn swap_on(
             move_claims(state, old, new, swap.netuid.is_none());
             authorities::swap_hotkey(state, old, new);
         }
-        stakes::keep_take(state, old, new);
         stakes::move_stakes(state, netuid, old, new, swap.netuid.is_none());
         collateral::swap_hotkey(state, netuid, old, new);
         records::move_dividends(state, netuid, old, new);
     }
-    Ok(())
+    Ok(events)
+}
+
+/// Moves the slot and the role of the owner hotkey, and unless the stake stays, the locks and choices that go with it.
+fn move_roles(state: &mut Overlay<'_>, netuid: u16, swap: &Swap<'_>, now: u64) -> Option<Event> {
+    let Swap { old, new, .. } = *swap;
+
+    if neurons::uid(state, netuid, old).is_some() {
+        neurons::rename(state, netuid, old, new);
+        identities::forget_commitment(state, netuid, old);
+        identities::forget_bonds_reset(state, netuid, old);
+        for index in epochs::indices(state, netuid) {
+            commits::forget_hashes(state, index, old);
+        }
+    }
+
+    let owned = subnets::subnet(state, netuid).filter(|subnet| subnet.owner_hotkey == Some(*old));
+    let event = owned.map(|subnet| {
+        locks::swap_roles(state, netuid, old, new, now);
+        subnets::put_subnet(state, netuid, &Subnet { owner_hotkey: Some(*new), ..subnet });
+        Event::SubnetOwnerHotkeySet { netuid, hotkey: *new }
+    });
+    if swap.keep_stake {
+        return event;
+    }
+
+    locks::swap_hotkey(state, netuid, old, new, now);
+    voting_power::rename(state, netuid, old, new);
+    for coldkey in Vec::from_iter(stakes::auto_stakers(state, netuid, old)) {
+        stakes::set_auto_stake(state, &coldkey, netuid, new);
+    }
+    if netuid == ROOT {
+        children::move_opt_out(state, old, new);
+    }
+    event
 }
 
 /// Moves the unclaimed root dividends of the old hotkey's stakers. Coldkeys that already stake to the new hotkey get

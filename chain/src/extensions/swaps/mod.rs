@@ -2,6 +2,7 @@
 
 pub(crate) mod coldkey;
 pub(crate) mod hotkey;
+pub(crate) mod immediate;
 pub mod tables;
 #[cfg(test)]
 pub(crate) mod tests;

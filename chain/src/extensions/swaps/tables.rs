@@ -1,8 +1,9 @@
-//! Announced swaps of coldkeys, and the times of the last swaps of hotkeys (peripherals.md sections 3 and 4).
+//! Announcements and consents for swaps of coldkeys, and the times of the last swaps of hotkeys (peripherals.md
+//! sections 3 and 4).
 //!
 //! Rules:
-//! 1. To swap a coldkey, its owner announces the hash of the new coldkey and then waits for a delay. If a thief made
-//!    the announcement, the delay gives the real owner time to dispute it.
+//! 1. Before runtime 608, a coldkey's owner announces the hash of the new coldkey and then waits for a delay. If a
+//!    thief made the announcement, the delay gives the real owner time to dispute it.
 //! 2. After the announcement, the coldkey can only complete, dispute or withdraw the swap. A dispute freezes the
 //!    coldkey until governance resets the swap.
 //! 3. A thief cannot use fees to drain a coldkey that has announced a swap. The coldkey's tips are limited, and its
@@ -26,6 +27,8 @@ tables! {
     HOTKEY_SWAP_CLOCKS: Table<AccountId, u64> = 37, "When a coldkey last swapped a hotkey.";
     SUBNET_SWAP_CLOCKS: Table<(u16, AccountId), u64> = 38, "The last hotkey swap of a coldkey per subnet.", counted;
     COLDKEY_SWAPS: Table<AccountId, Announcement> = 39, "Announced swaps of coldkeys.";
+    ALLOWED_SOURCES: Table<AccountId, AccountId> = 45, "The coldkey that each coldkey has agreed to replace.";
+    MOVED_STAKE: Table<(u16, AccountId), u64> = 46, "Until when stake that a hotkey swap has moved must stay.", counted;
 }
 
 /// The announced swap of a coldkey.
@@ -56,6 +59,23 @@ pub fn coldkey_hash(coldkey: &AccountId) -> Hash {
 /// The announced swap of a coldkey, if there is one.
 pub fn announcement(state: &dyn StateRead, coldkey: &AccountId) -> Option<Announcement> {
     COLDKEY_SWAPS.get(state, coldkey)
+}
+
+/// The coldkey that may swap itself into the account `destination`.
+pub fn allowed_source(state: &dyn StateRead, destination: &AccountId) -> Option<AccountId> {
+    ALLOWED_SOURCES.get(state, destination)
+}
+
+/// Stores or removes the consent of `destination`.
+pub(super) fn set_allowed_source(
+    state: &mut Overlay<'_>,
+    destination: &AccountId,
+    source: Option<AccountId>,
+) {
+    match source {
+        Some(source) => ALLOWED_SOURCES.put(state, destination, &source),
+        None => ALLOWED_SOURCES.remove(state, destination),
+    }
 }
 
 /// Whether a coldkey is frozen, either by a dispute or by the call `FreezeColdkey`.
@@ -111,6 +131,25 @@ pub fn subnet_clock(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> 
     SUBNET_SWAP_CLOCKS.get(state, &(netuid, *coldkey))
 }
 
+/// The first block in which a hotkey swap can move the stake on a subnet that an earlier one has brought to `hotkey`.
+pub fn stake_stays_until(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u64 {
+    MOVED_STAKE.read(state, &(netuid, *hotkey))
+}
+
+/// Sets the value that [`stake_stays_until`] returns.
+pub(super) fn keep_stake_until(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, block: u64) {
+    MOVED_STAKE.put(state, &(netuid, *hotkey), &block);
+}
+
+/// Moves the times of a swapped coldkey's hotkey swaps to the new coldkey, which keeps its own if they are later.
+pub(super) fn move_subnet_clock(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
+    if let Some(moved) = subnet_clock(state, netuid, old) {
+        SUBNET_SWAP_CLOCKS.remove(state, &(netuid, *old));
+        let later = subnet_clock(state, netuid, new).map_or(moved, |own| own.max(moved));
+        set_subnet_clock(state, netuid, new, later);
+    }
+}
+
 /// Stores the block of a hotkey swap.
 pub(crate) fn set_clock(state: &mut Overlay<'_>, coldkey: &AccountId, block: u64) {
     HOTKEY_SWAP_CLOCKS.put(state, coldkey, &block);
@@ -143,8 +182,10 @@ pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u
 /// Removes the times of hotkey swaps from a subnet that is being dissolved, and its records with the lineage.
 /// `most` limits the number of removed entries of each table. Returns whether more may be left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
-    // `|` instead of `||`, so that both tables shrink in every call.
-    SUBNET_SWAP_CLOCKS.clear_some(state, &netuid, most) | records::forget_some(state, netuid, most)
+    // `|` instead of `||`, so that all tables shrink in every call.
+    SUBNET_SWAP_CLOCKS.clear_some(state, &netuid, most)
+        | MOVED_STAKE.clear_some(state, &netuid, most)
+        | records::forget_some(state, netuid, most)
 }
 
 /// Like [`forget_some`], without a limit.

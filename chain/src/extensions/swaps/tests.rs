@@ -1,5 +1,7 @@
 //! Swaps of hotkeys and coldkeys.
 
+mod runtime_608;
+
 use crate::{
     calls::tests::*,
     ledger::{

@@ -115,6 +115,6 @@ fn check_proof(
     let difficulty = work::rule(&values).effective(values.difficulty);
     ensure(meets(&proof.seal.0, difficulty), CallError::InvalidDifficulty)?;
 
-    check_hotkey(&hotkey)?;
+    check_hotkey(state, &coldkey, &hotkey)?;
     ensure(stakes::is_new_or_owned(state, &hotkey, &coldkey), CallError::NonAssociatedColdKey)
 }

@@ -204,9 +204,7 @@ fn the_choice_about_new_subnets_moves_with_the_hotkey() {
     let mut state = Overlay::new(&base);
     let (old, new) = (account("//old"), account("//new"));
     set_lends_to_new_subnets(&mut state, &old, false);
-    assert_eq!(rename(&mut state, NETUID, &old, &new), Ok(()));
-    assert!(lends_to_new_subnets(&state, &new), "only a swap on root moves the setting");
-    assert_eq!(rename(&mut state, ROOT, &old, &new), Ok(()));
+    move_opt_out(&mut state, &old, &new);
     assert!(lends_to_new_subnets(&state, &old) && !lends_to_new_subnets(&state, &new));
 }
 

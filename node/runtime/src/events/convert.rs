@@ -229,7 +229,7 @@ fn unchanged(event: Event) -> Option<SubtensorEvent> {
         SubnetOwnerChanged { netuid, old_coldkey, new_coldkey } HotkeySwapped { coldkey, old_hotkey, new_hotkey }
         HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid } ColdkeySwapAnnounced { who, new_coldkey_hash }
         ColdkeySwapped { old_coldkey, new_coldkey } ColdkeySwapDisputed { coldkey } ColdkeySwapReset { who }
-        ColdkeySwapCleared { who }
+        ColdkeySwapCleared { who } ColdkeySwapAllowedFromSet { destination_coldkey, source_coldkey }
         PureKilled { pure, spawner, proxy_type, disambiguation_index } Announced { real, proxy, call_hash }
         ProxyAdded { delegator, delegatee, proxy_type, delay } ProxyRemoved { delegator, delegatee, proxy_type, delay }
         RealPaysFeeSet { real, delegate, pays_fee } VotingPowerTrackingEnabled { netuid }

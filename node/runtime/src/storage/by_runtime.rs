@@ -3,12 +3,13 @@
 //! The chain stores them as runtime 425 did, because stored blocks must keep their roots. So the values of a newer
 //! runtime are computed here.
 
-use super::readers::non_empty;
+use super::readers::{non_empty, positive};
 use super::types::LockState;
 use crate::{BlockState, old_rules};
 use taonet_chain::{
     AccountId,
-    ledger::{added_params::runtime, baskets, issuance::issuance, keys, locks, stakes, subnets},
+    ledger::{added_params::runtime, children, issuance::issuance, keys, locks, stakes, subnets},
+    params::changes::Change,
 };
 use taonet_subnets::amount::Tao;
 
@@ -61,19 +62,14 @@ pub(super) fn block_emission(at: &BlockState<'_>, (): ()) -> Option<u64> {
 
 /// `StakingHotkeys`. Under runtime 425, a hotkey never leaves the list.
 pub(super) fn staking_hotkeys(at: &BlockState<'_>, coldkey: AccountId) -> Option<Vec<AccountId>> {
-    let state = at.state;
-    let mut hotkeys = stakes::staking_hotkeys(state, &coldkey);
-
-    if runtime(state).newer_storage {
-        let choices = keys::AUTO_STAKE.list(state, &coldkey).into_iter();
-        let chosen =
-            Vec::from_iter(choices.filter_map(|(_, netuid)| stakes::auto_stake(state, &coldkey, netuid)));
-        hotkeys.retain(|hotkey| {
-            stakes::owner(state, hotkey) == Some(coldkey)
-                || stakes::netuids_of_stake(state, hotkey, &coldkey).next().is_some()
-                || baskets::watermark(state, hotkey, &coldkey) != 0
-                || chosen.contains(hotkey)
-        });
-    }
+    let list = if runtime(at.state).newer_storage { stakes::hotkeys_in_use } else { stakes::staking_hotkeys };
+    let hotkeys = list(at.state, &coldkey);
     non_empty(hotkeys)
+}
+
+/// `ChildkeyTake`. Runtimes 425 and 495 show the subnet's minimum if that is higher.
+pub(super) fn childkey_take(at: &BlockState<'_>, (hotkey, netuid): (AccountId, u16)) -> Option<u16> {
+    let is_raw = runtime(at.state).has_change(Change::PromptChildren);
+    let take = if is_raw { children::chosen_take } else { children::take };
+    positive(take(at.state, netuid, &hotkey))
 }

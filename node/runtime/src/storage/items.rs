@@ -386,8 +386,7 @@ items! {
             };
         ChildkeyThresholdSuspended[B all_of(keys::SUSPENDED)] = None,
             |at, hotkey| suspension::is_suspended(at.state, &hotkey).then_some(());
-        ChildkeyTake[B all_second_of(keys::CHILDKEY_TAKES), I netuids] = Some(0),
-            |at, (hotkey, netuid)| positive(children::take(at.state, netuid, &hotkey));
+        ChildkeyTake[B all_second_of(keys::CHILDKEY_TAKES), I netuids] = Some(0), by_runtime::childkey_take;
         RootClaimable[B first_of(keys::ROOT_RATES)] = Some(BTreeMap::new()), |at, hotkey| {
             let rates = non_empty(claims::rates(at.state, &hotkey))?.into_iter();
             Some(rates.map(|(netuid, rate)| (netuid, FixedI128 { bits: rate.to_bits() })).collect())
@@ -423,6 +422,10 @@ items! {
             let swap = swaps::announcement(at.state, &coldkey)?;
             Some((block_number(swap.executable_at), swap.new_coldkey_hash))
         };
+        #[Since(608)] ColdkeySwapAllowedFrom[T all_of(keys::ALLOWED_SOURCES)] = None,
+            |at, coldkey| swaps::allowed_source(at.state, &coldkey);
+        #[Since(608)] StakeMoveCooldownUntil[I netuids, B second_of(keys::MOVED_STAKE)] = Some(0),
+            |at, (netuid, hotkey)| positive(swaps::stake_stays_until(at.state, netuid, &hotkey));
         ColdkeySwapDisputes[T all_of(keys::COLDKEY_SWAPS)] = None, records::dispute;
         ColdkeySuccessor[B all_of(keys::COLDKEY_LINEAGE)] = None,
             |at, coldkey| coldkey_lineage(at.state, &coldkey).successor;

@@ -27,8 +27,8 @@ use taonet_chain::{
     admit::admit,
     extrinsic::{self, Edition, blake2_256, codec::Encode},
     hooks,
-    ledger::{accounts, params::is_corrected},
-    params::revisions::Correction,
+    ledger::{accounts, added_params::runtime, params::is_corrected},
+    params::{changes::Change, revisions::Correction},
 };
 
 /// The maximum number of extrinsics in the answer of `author_pendingExtrinsics`, because consensus waits while they are
@@ -79,7 +79,7 @@ impl Endpoint {
     /// Puts an extrinsic into the mempool. If it contains an encrypted extrinsic, that one is added next.
     pub(super) async fn submit(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
         let outer = self.transaction(bytes).await?;
-        let inner = match outer.extrinsic().and_then(Extrinsic::encrypted) {
+        let inner = match self.ciphertext(outer.extrinsic()).await? {
             Some(encrypted) => {
                 let bytes = shield::decrypt(&encrypted).ok_or_else(|| {
                     let sentence = "the extrinsic was not encrypted with this node's key";
@@ -97,6 +97,16 @@ impl Endpoint {
             self.add(&inner).await?;
         }
         Ok(outer)
+    }
+
+    /// The encrypted extrinsic inside another. Under runtime 608, a proxy can carry it.
+    async fn ciphertext(self: &Arc<Self>, extrinsic: Option<&Extrinsic>) -> Answer<Option<Vec<u8>>> {
+        let Some(ciphertext) = extrinsic.and_then(Extrinsic::encrypted_by_proxy) else {
+            return Ok(extrinsic.and_then(Extrinsic::encrypted));
+        };
+
+        let is_carried = self.read(|view| Ok(runtime(view).has_change(Change::RevisedProxies))).await?;
+        Ok(is_carried.then_some(ciphertext))
     }
 
     /// The transaction of an extrinsic that was signed at or shortly before the last block.
@@ -132,7 +142,7 @@ impl Endpoint {
 
         let extrinsic = self.read(read_signed_data).await?;
 
-        if let Some(ciphertext) = extrinsic.encrypted()
+        if let Some(ciphertext) = self.ciphertext(Some(&extrinsic)).await?
             && self.read(|view| Ok(is_corrected(view, Correction::PoolChecks))).await?
         {
             shield::check(era, &ciphertext).map_err(|error| {

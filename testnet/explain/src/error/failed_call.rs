@@ -162,6 +162,15 @@ impl FailedCall<'_> {
             (BadOrigin, _) if self.netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) => {
                 "There is no such subnet, so nobody owns it. `taonet subnets list` shows all subnets.".into()
             }
+            (Deprecated, Call::AnnounceColdkeySwap { .. }) => {
+                "Run `taonet wallet swap-coldkey execute NEW_COLDKEY`. A new coldkey that is already in use must first \
+                 agree, with `taonet wallet swap-coldkey accept OLD_COLDKEY`."
+                    .into()
+            }
+            (NewColdKeyIsHotkey | ActiveLockExists, Call::SwapColdkeyNow { .. }) => {
+                "Choose a coldkey that is no hotkey, and has no locked stake.".into()
+            }
+            (ColdkeySwapTooHeavy, Call::SwapColdkeyNow { .. }) => "Unstake from some hotkeys first.".into(),
             (ColdkeySwapAnnounced | ColdkeySwapAnnouncementNotFound, _) => {
                 format!("{} See `taonet wallet swap-coldkey --help`.", error.remedy())
             }

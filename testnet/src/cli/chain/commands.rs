@@ -37,7 +37,7 @@ use taonet_support::layout::pastable;
 /// The groups of commands with their help texts. In a name, `|` separates aliases.
 const GROUPS: [(&str, &str); 20] = [
     ("wallet|w", "Manage keys, show balances and transfer TAO"),
-    ("wallet swap-coldkey", "Replace the signing coldkey with another coldkey after a delay"),
+    ("wallet swap-coldkey", "Replace the signing coldkey with another coldkey"),
     ("stake|st", "Stake TAO to hotkeys, unstake, and show stakes"),
     ("stake child|children", "Delegate stake weight to other hotkeys"),
     ("lock|conviction", "Lock stake to gain conviction, and show locks"),

@@ -55,9 +55,11 @@ fn remark_finders(call: &Call) -> [Option<RemarkFinder>; 2] {
     let (before, after): (Option<RemarkFinder>, Option<RemarkFinder>) = match call {
         _ if flow.is_some_and(|flow| flow.amount.is_some()) => (Some(stakes::before), Some(stakes::after)),
         _ if flow.is_some_and(|flow| flow.kind != Kind::BuyAndBurn) => (None, Some(stakes::after)),
-        SwapHotkey { .. } | SwapHotkeyV2 { .. } | SwapColdkey { .. } | SwapColdkeyAnnounced { .. } => {
-            (Some(keys::before), Some(keys::after))
-        }
+        SwapHotkey { .. }
+        | SwapHotkeyV2 { .. }
+        | SwapColdkey { .. }
+        | SwapColdkeyAnnounced { .. }
+        | SwapColdkeyNow { .. } => (Some(keys::before), Some(keys::after)),
         AnnounceColdkeySwap { .. } | TryAssociateHotkey { .. } => (None, Some(keys::after)),
         Transfer { .. } | TransferKeepAlive { .. } | TransferAll { .. } => (None, Some(transfers)),
         SetChildren { .. } | RootRegister { .. } | JoinAuthorities { .. } => (None, Some(delegations)),

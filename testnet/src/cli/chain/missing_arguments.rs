@@ -48,7 +48,13 @@ pub(super) async fn explain(
     let account = session.names.coldkey_argument(&actor);
 
     if error.name == CallError::Deprecated.name() {
-        let sentence = format!("{} Nothing was sent.", CallError::Deprecated.sentence());
+        let cause = match call {
+            Call::AnnounceColdkeySwap { .. } => {
+                "This network swaps a coldkey at once, without an announcement."
+            }
+            _ => CallError::Deprecated.sentence(),
+        };
+        let sentence = format!("{cause} Nothing was sent.");
         return Ok(Some(
             session.with_advice(ApiError { sentence, ..error.clone() }, actor, call.clone()).await,
         ));

@@ -35,9 +35,13 @@ pub(crate) async fn with_type(
     delegate: AccountId,
     call: Call,
 ) -> Result<(Option<ProxyType>, Inner), ApiError> {
-    let fitting =
-        grants(session, real, delegate).await?.into_iter().filter(|grant| grant.proxy_type.allows(&call));
-    let best = fitting.min_by_key(|grant| grant.delay).map(|grant| grant.proxy_type);
+    let wanted = call.clone();
+    let choose = move |state: &dyn taonet_chain::state::StateRead, _| {
+        let fits =
+            |grant: &Grant| grant.delegate == delegate && proxies::allows(state, grant.proxy_type, &wanted);
+        proxies::grants(state, &real).into_iter().filter(fits).min_by_key(|grant| grant.delay)
+    };
+    let best = session.read(choose).await?.map(|grant| grant.proxy_type);
 
     let refused =
         || ApiError::invalid("a proxy cannot make a development call", "Run it without --proxy-for.");

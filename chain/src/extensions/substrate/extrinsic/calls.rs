@@ -339,6 +339,10 @@ pallets! { edition;
         #[Before(608)] 123 sudo_set_num_root_claims { new_value: u64 } sets num_root_claims;
         124 sudo_set_root_claim_threshold { netuid: u16, new_value: u64 } sets root_claim_threshold;
         125 announce_coldkey_swap { new_coldkey_hash: Hash } => Call::AnnounceColdkeySwap { new_coldkey_hash };
+        #[Since(608)] 200 swap_coldkey { destination_coldkey: AccountId }
+            => Call::SwapColdkeyNow { new_coldkey: destination_coldkey };
+        #[Since(608)] 201 allow_coldkey_swap_from { source_coldkey: Option<AccountId> }
+            => Call::AllowColdkeySwapFrom { source_coldkey };
         126 swap_coldkey_announced { new_coldkey: AccountId } => Call::SwapColdkeyAnnounced { new_coldkey };
         127 dispute_coldkey_swap {} => Call::DisputeColdkeySwap;
         128 reset_coldkey_swap { coldkey: AccountId } => Call::ResetColdkeySwap { coldkey };

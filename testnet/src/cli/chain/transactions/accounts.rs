@@ -6,16 +6,21 @@
 //! command is `taonet tx NAME`, `|` separates aliases, and `also` adds full names in other groups.
 
 use super::arguments::Subnet;
-use crate::cli::chain::commands::{ChainCommand, tx};
+use crate::cli::chain::commands::{ChainCommand, state_tx, tx};
 use clap::Args;
 use std::net::IpAddr;
 use taonet_api::ApiError;
 use taonet_chain::{
-    AxonInfo, Call, Hash, PrometheusInfo,
+    AccountId, AxonInfo, Call, Hash, PrometheusInfo,
     call::{Field, Identity, Voucher},
     drand,
     extrinsic::codec::Encode,
-    ledger::swaps::coldkey_hash,
+    ledger::{
+        added_params::runtime,
+        swaps::{announcement, coldkey_hash},
+    },
+    params::changes::Change,
+    state::StateRead,
 };
 use taonet_subnets::amount::Tao;
 
@@ -212,21 +217,46 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         )
         .about("Replace one of the signer's hotkeys with another")
         .also("wallet swap-hotkey"),
+        state_tx("wallet swap-coldkey execute", |state, NewColdkey { new_coldkey }, signer, names| {
+            let new_coldkey = names.coldkey(&new_coldkey)?;
+            Ok(if needs_announcement(state, &signer) {
+                Call::SwapColdkeyAnnounced { new_coldkey }
+            } else {
+                Call::SwapColdkeyNow { new_coldkey }
+            })
+        })
+        .about("Replace the signer with a new coldkey: at once under runtime 608, otherwise as announced"),
+        state_tx("wallet swap-coldkey accept", |state, Coldkey { coldkey }, _, names| {
+            let old_coldkey = names.coldkey(&coldkey)?;
+            Ok(if needs_announcement(state, &old_coldkey) {
+                Call::AcceptColdkeySwap { old_coldkey }
+            } else {
+                Call::AllowColdkeySwapFrom { source_coldkey: Some(old_coldkey) }
+            })
+        })
+        .about("Agree to replace a coldkey (signed by the new coldkey, if it is already in use)"),
+        tx("swap-coldkey-now", |NewColdkey { new_coldkey }, _, names| {
+            Ok(Call::SwapColdkeyNow { new_coldkey: names.coldkey(&new_coldkey)? })
+        })
+        .about("Replace the signer with a new coldkey at once (runtime 608)"),
+        tx("allow-coldkey-swap-from", |SourceColdkey { coldkey }, _, names| {
+            let source_coldkey = coldkey.map(|coldkey| names.coldkey(&coldkey)).transpose()?;
+            Ok(Call::AllowColdkeySwapFrom { source_coldkey })
+        })
+        .about("Let a coldkey swap itself into the signer's account, or withdraw that consent (runtime 608)"),
         tx("announce-coldkey-swap", |NewColdkey { new_coldkey }, _, names| {
             Ok(Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&names.coldkey(&new_coldkey)?) })
         })
-        .about("Announce the coldkey that will replace the signer")
+        .about("Announce the coldkey that will replace the signer (runtimes 425 and 495)")
         .also("wallet swap-coldkey announce"),
         tx("accept-coldkey-swap", |Coldkey { coldkey }, _, names| {
             Ok(Call::AcceptColdkeySwap { old_coldkey: names.coldkey(&coldkey)? })
         })
-        .about("Accept an announced coldkey swap (signed by the new coldkey)")
-        .also("wallet swap-coldkey accept"),
+        .about("Accept an announced coldkey swap (signed by the new coldkey)"),
         tx("swap-coldkey-announced", |NewColdkey { new_coldkey }, _, names| {
             Ok(Call::SwapColdkeyAnnounced { new_coldkey: names.coldkey(&new_coldkey)? })
         })
-        .about("Replace the signer with the announced coldkey")
-        .also("wallet swap-coldkey execute"),
+        .about("Replace the signer with the announced coldkey"),
         tx("dispute-coldkey-swap", |(), _, _| Ok(Call::DisputeColdkeySwap))
             .about("Dispute a coldkey swap you did not announce; this freezes the signer's account")
             .also("wallet swap-coldkey dispute"),
@@ -247,6 +277,11 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         })
         .about("Replace a coldkey immediately (signed by sudo)"),
     ]
+}
+
+/// Whether a coldkey is swapped through an announcement: under older runtimes, or if it already has one.
+fn needs_announcement(state: &dyn StateRead, coldkey: &AccountId) -> bool {
+    !runtime(state).has_change(Change::ImmediateColdkeySwaps) || announcement(state, coldkey).is_some()
 }
 
 #[derive(Args)]
@@ -278,6 +313,13 @@ struct Coldkey {
     /// The coldkey
     #[arg(value_name = "COLDKEY")]
     coldkey: String,
+}
+
+#[derive(Args)]
+struct SourceColdkey {
+    /// The coldkey to replace [default: none, which withdraws the consent]
+    #[arg(value_name = "COLDKEY")]
+    coldkey: Option<String>,
 }
 
 #[derive(Args)]

@@ -312,6 +312,9 @@ fn swaps_and_governance() {
         ("swap-coldkey-announced //Dave", Call::SwapColdkeyAnnounced { new_coldkey }),
         ("dispute-coldkey-swap", Call::DisputeColdkeySwap),
         ("clear-coldkey-swap", Call::ClearColdkeySwapAnnouncement),
+        ("swap-coldkey-now //Dave", Call::SwapColdkeyNow { new_coldkey }),
+        ("allow-coldkey-swap-from //Bob", Call::AllowColdkeySwapFrom { source_coldkey: Some(old_coldkey) }),
+        ("allow-coldkey-swap-from", Call::AllowColdkeySwapFrom { source_coldkey: None }),
         ("accept-coldkey-swap //Bob", Call::AcceptColdkeySwap { old_coldkey }),
         ("reset-coldkey-swap //Bob", Call::ResetColdkeySwap { coldkey: old_coldkey }),
         (

@@ -152,3 +152,26 @@ fn root_stake_without_a_basket_is_said_to_earn_nothing() {
     let note = net.says("stake add -u 0 -k //Bob -H //idle --amount 1", &["has no UID on root"]);
     assert!(!note.contains("no UID on this subnet"), "{note}");
 }
+
+#[test]
+fn under_runtime_608_a_coldkey_is_swapped_at_once_unless_it_is_protected() {
+    let net = Net::with(&["--runtime", "608"]);
+    let execute = "wallet swap-coldkey execute //Eve -k //Ferdie";
+    net.refuses(
+        "wallet swap-coldkey announce //Eve -k //Ferdie",
+        &["without an announcement", "wallet swap-coldkey execute", "wallet swap-coldkey accept"],
+    );
+    net.refuses(execute, &["has not agreed", "wallet swap-coldkey accept"]);
+    net.run("wallet swap-coldkey accept //Ferdie -k //Eve; safe-mode enter");
+    net.refuses(execute, &["safe mode"]);
+
+    net.run("safe-mode leave; dev set-param coldkey_swap_delay 1; guard set --rescuer //Dave -k //Ferdie");
+    net.refuses(execute, &["ColdkeyIsGuarded", "guard remove"]);
+    net.run("guard remove -k //Ferdie; proxy add //Dave -k //Ferdie --type any");
+    net.says(execute, &["the old key //Ferdie keeps", "proxies (1)"]);
+    net.run("stake remove -u 0 -k //Eve -H val-b --amount 1");
+
+    // Governance can swap a coldkey that has a guard.
+    net.run("guard set --daily 1 -k //Eve; tx swap-coldkey --old-coldkey //Eve --new-coldkey //fresh");
+    net.run("stake remove -u 0 -k //fresh -H val-b --amount 1");
+}

@@ -186,3 +186,21 @@ fn a_contract_makes_no_development_call_even_as_a_proxy_of_governance() {
         assert_ne!(owner, Some(ME.account()), "{real}");
     }
 }
+
+#[test]
+fn a_contract_cannot_swap_a_coldkey_that_has_a_guard() {
+    let mut genesis = crate::testing::newest_genesis();
+    genesis.params.insert("all_precompiles".to_owned(), true.into());
+    let chain = MemoryChain::new(&genesis).expect("it builds");
+    let mut world = World { chain, precompile: 0x80b, checked: BTreeSet::new() };
+    world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
+    world.native("//Ferdie", &Call::SetGuard { daily: None, rescuer: Some(account("//Dave")) });
+
+    let swap = ([7u8, 200], account("//new")).encode();
+    let [guarded, unguarded] = ["//Ferdie", "//Eve"].map(|real| {
+        world.native(real, &Call::AddProxy { delegate: ME.account(), proxy_type: Any, delay: 0 });
+        proxy_call(&mut world, account(real), &swap)
+    });
+    assert!(guarded.starts_with("ColdkeyIsGuarded"), "{guarded}");
+    assert_eq!(unguarded, "");
+}

@@ -155,6 +155,8 @@ shown! { edition, inner;
         swap_hotkey = SwapHotkey { hotkey, new_hotkey, netuid };
         swap_hotkey_v2 = SwapHotkeyV2 { hotkey, new_hotkey, netuid, keep_stake };
         announce_coldkey_swap = AnnounceColdkeySwap { new_coldkey_hash };
+        swap_coldkey = SwapColdkeyNow { new_coldkey };
+        allow_coldkey_swap_from = AllowColdkeySwapFrom { source_coldkey };
         swap_coldkey_announced = SwapColdkeyAnnounced { new_coldkey };
         dispute_coldkey_swap = DisputeColdkeySwap {};
         clear_coldkey_swap_announcement = ClearColdkeySwapAnnouncement {};

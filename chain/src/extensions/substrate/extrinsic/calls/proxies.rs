@@ -1,6 +1,6 @@
 //! The types of proxies in the metadata, and the calls of mainnet that each type allows.
 
-use super::{SUDO, first_call};
+use super::{MevShield, SUDO, first_call};
 use crate::{
     DecodeError,
     call::{Call, Inner, ProxyType},
@@ -8,7 +8,10 @@ use crate::{
         Edition, MAX_DEPTH,
         types::{FieldInfo, enum_type},
     },
+    ledger::proxies,
+    state::StateRead,
 };
+use parity_scale_codec::Encode;
 use scale_info::{Type, TypeInfo};
 
 /// The types before runtime 608. The metadata of a later runtime replaces this description.
@@ -40,17 +43,19 @@ impl ProxyType {
 
     /// Whether this type allows mainnet's call with these numbers of pallet and call, if all its arguments are zero. A
     /// call that this network does not model is not allowed.
-    pub fn allows_numbers(self, numbers: [u8; 2], edition: Edition) -> bool {
+    pub fn allows_numbers(self, state: &dyn StateRead, numbers: [u8; 2]) -> bool {
         let encoded = [&numbers[..], &[0; 256]].concat();
-        let call = match first_call(&mut encoded.as_slice(), MAX_DEPTH, edition) {
+        let call = match first_call(&mut encoded.as_slice(), MAX_DEPTH, Edition::of(state)) {
             // A zero argument would name the type `Any`. Ask instead whether a proxy may add one of its own type.
             Ok(Call::AddProxy { delegate, delay, .. } | Call::RemoveProxy { delegate, delay, .. }) => {
                 Call::AddProxy { delegate, proxy_type: self, delay }
             }
+            // The shield is known by the beginning of its ciphertext.
+            Ok(_) if numbers == MevShield::submit_encrypted => Call::Remark { bytes: [1_088u16; 9].encode() },
             Ok(call) => call,
             Err(_) => return false,
         };
 
-        self == ProxyType::Any || (numbers[0] != SUDO && self.allows(&call))
+        self == ProxyType::Any || (numbers[0] != SUDO && proxies::allows(state, self, &call))
     }
 }

@@ -1,0 +1,46 @@
+//! How keys, child keys and proxies differ under runtimes 425 and 495. Each comment describes the old behavior.
+
+use super::predates;
+use crate::{
+    call::{Call, ProxyType},
+    crypto::AccountId,
+    event::Event,
+    params::changes::Change,
+    state::StateRead,
+};
+use std::collections::BTreeSet;
+
+flags! {
+    /// A coldkey announces its swap. The successor must accept locked alpha, and gets the whole free balance.
+    announces_coldkey_swaps before ImmediateColdkeySwaps;
+    /// A hotkey swap has the checks and the effects in `hotkey_swaps.rs`, and moves stakes in the order of accounts.
+    has_first_hotkey_swaps before RevisedHotkeySwaps;
+    /// An account that begins with `modl` is an account like any other.
+    ignores_pallet_accounts before ProtectedAccounts;
+    /// `set_children` has a rate limit, and anybody can request no children. A request waits for the whole cool-down
+    /// and one more block, and requests are granted in the order of their accounts.
+    has_slow_children before PromptChildren;
+    /// A real account pays for its delegate even if the proxy refuses the call, and that delegate needs an account.
+    /// The mempool does not look into a batch of free calls.
+    has_first_proxies before RevisedProxies;
+}
+
+/// Whether a proxy may create a pure account or carry the MEV shield: the three broad types may, besides `Any`.
+pub(crate) fn proxy_allows(state: &dyn StateRead, proxy_type: ProxyType, call: &Call) -> Option<bool> {
+    use ProxyType::{Any, NonCritical, NonFungible, NonTransfer};
+
+    let has_changed = call.is_shield() || matches!(call, Call::CreatePure { .. });
+    let is_allowed = matches!(proxy_type, Any | NonCritical | NonTransfer | NonFungible);
+    (has_changed && has_first_proxies(state)).then_some(is_allowed)
+}
+
+/// The hotkeys that a call with these events can suspend: all that have lost stake, in whatever way.
+pub(crate) fn weakened_hotkeys(state: &dyn StateRead, events: &[Event]) -> Option<BTreeSet<AccountId>> {
+    let hotkey = |event: &Event| match *event {
+        Event::StakeRemoved { hotkey, .. }
+        | Event::AlphaBurned { hotkey, .. }
+        | Event::AlphaRecycled { hotkey, .. } => Some(hotkey),
+        _ => None,
+    };
+    predates(state, Change::SuspensionByCall).then(|| events.iter().filter_map(hotkey).collect())
+}
