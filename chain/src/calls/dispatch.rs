@@ -338,7 +338,9 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::SetRejectLockedAlpha { enabled } => locking::set_reject_locked_alpha(state, origin, *enabled),
         Call::ClaimRoot { .. } if added_params::runtime(state).baskets => baskets::claim(state, origin, None),
         Call::ClaimRootWithHotkey { hotkey } => baskets::claim(state, origin, Some(hotkey)),
-        Call::StakeIntoBasket { hotkey, amount } => baskets::stake_into(state, origin, hotkey, *amount),
+        Call::StakeIntoBasket { hotkey, amount } => {
+            baskets::stake_into(state, block, origin, hotkey, *amount)
+        }
         Call::ClaimRoot { subnets } => locking::claim_root(state, origin, subnets),
         Call::SetRootClaimType { claim_type } => locking::set_root_claim_type(state, origin, claim_type),
 

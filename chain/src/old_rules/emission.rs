@@ -5,7 +5,7 @@ use crate::state::StateRead;
 use taonet_subnets::{
     amount::Alpha,
     emission::split::{Divided, Split},
-    fixed::U96F32,
+    fixed::{I96F32, U96F32},
 };
 
 flags! {
@@ -15,8 +15,6 @@ flags! {
     rounds_shares_apart before ExactShares;
     /// A basket burns the alpha that a pool does not buy.
     burns_unsold_holdings before ExactBaskets;
-    /// The watermark of a basket's staker is rounded up.
-    rounds_watermarks_up before ExactBaskets;
     /// The fee of a basket's purchase stays in the subnet's account, and counts as the protocol's flow.
     keeps_basket_fees before ExactBaskets;
     /// A dissolution sells the baskets' holdings in the order of their first stakes, and settles no basket.
@@ -38,4 +36,11 @@ pub(crate) fn divide(
 ) -> Option<Divided> {
     predates(state, Change::ExactAlpha)
         .then(|| split.divide_rounding_down(emission, root_baseline, root_sells))
+}
+
+/// By how much the watermark of a basket's staker follows a `change` of its root stake: rounded against the staker.
+pub(crate) fn watermark_change(state: &dyn StateRead, rate: I96F32, change: i128) -> Option<i128> {
+    // `ceil(x)` is `-floor(-x)`.
+    let rounded_up = || rate.mul(I96F32::from_int(change.saturating_neg())).floor().saturating_neg();
+    predates(state, Change::ExactBaskets).then(rounded_up)
 }

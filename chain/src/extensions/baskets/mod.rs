@@ -66,6 +66,7 @@ pub(crate) fn claim(state: &mut Overlay<'_>, origin: &AccountId, only: Option<&A
 /// Buys shares of a root validator's basket.
 pub(crate) fn stake_into(
     state: &mut Overlay<'_>,
+    block: &BlockContext,
     origin: &AccountId,
     hotkey: &AccountId,
     amount: Tao,
@@ -78,7 +79,7 @@ pub(crate) fn stake_into(
 
     // Waiting dividends belong to the present holders, so they enter the basket before the new shares are priced.
     let mut events = Vec::from_iter(baskets::settle(state, hotkey));
-    events.push(baskets::buy_shares(state, hotkey, origin, amount)?);
+    events.push(baskets::buy_shares(state, block, hotkey, origin, amount)?);
     Ok(events)
 }
 

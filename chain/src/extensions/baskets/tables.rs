@@ -1,4 +1,4 @@
-//! Baskets: the funds into which root dividends go under runtime 495 (baskets.md).
+//! Baskets: the funds into which root dividends go from runtime 495 on (baskets.md).
 //!
 //! The rest of the crate knows this module as `ledger::baskets`. `ledger/claims.rs` calls `credit` for each root
 //! dividend, `follow_stake` when a root stake changes, and `rename` in a hotkey swap. Any code that changes a root
@@ -19,9 +19,8 @@
 //! 5. A claim gives up shares for root stake, and `stake_into_basket` buys shares with TAO (`trade`).
 //! 6. When root stake moves to another hotkey in a hotkey swap, the whole basket moves with it. When a subnet is
 //!    dissolved, the holdings there are sold for cash, and the dividends that wait there are recycled.
-//!
-//! Deviation: a change of the watermark is rounded against the staker. Subtensor always rounds it down, which gives
-//! away a fraction of a share each time.
+//! 7. A change of the watermark is rounded down, which gives away a fraction of a share each time (matches subtensor).
+//!    So a claim never takes more shares than the basket has.
 
 mod settle;
 mod trade;
@@ -39,6 +38,7 @@ use crate::{
         stakes::{self, root_stake_of},
         subnets::{self, ROOT},
     },
+    old_rules,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -60,6 +60,9 @@ tables! {
 
 /// The coldkey that owns the holdings of all baskets. It has mainnet's address, for which no private key exists.
 pub const ESCROW: AccountId = AccountId(*b"modlsubtensrbeta/esc\0\0\0\0\0\0\0\0\0\0\0\0");
+
+/// What rounding may have given away before it counts as a violation. It takes as many changes of root stake (rule 7).
+const MAX_SHARES_GIVEN_AWAY: u64 = 100_000;
 
 /// The bookkeeping of a basket.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -140,6 +143,12 @@ pub(crate) fn holding(state: &dyn StateRead, hotkey: &AccountId, netuid: u16) ->
     let mut pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
     let spot = pool.worth(alpha);
     Holding { netuid, alpha, value: sell_to(&mut pool, alpha, pools::pricing_with_fee(state, 0)).1, spot }
+}
+
+/// How much of `amount` a subnet's pool would buy.
+fn sellable(state: &dyn StateRead, netuid: u16, amount: Alpha) -> Alpha {
+    let mut pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
+    sell_to(&mut pool, amount, pools::pricing_with_fee(state, 0)).0
 }
 
 /// Sells as much of `amount` as the pool takes, in several trades if it is too large for one. Returns the sold alpha
@@ -266,9 +275,9 @@ pub(crate) fn follow_stake(state: &mut Overlay<'_>, hotkey: &AccountId, coldkey:
     if *coldkey != ESCROW
         && let Some(basket) = basket(state, hotkey)
     {
-        // `ceil(x)` is `-floor(-x)`. Rounding up keeps the staker from gaining a fraction of a share.
-        let rounded_up = basket.rate.mul(I96F32::from_int(change.saturating_neg())).floor().saturating_neg();
-        raise_watermark(state, hotkey, coldkey, rounded_up);
+        let shares = old_rules::emission::watermark_change(state, basket.rate, change)
+            .unwrap_or_else(|| basket.rate.mul(I96F32::from_int(change)).floor());
+        raise_watermark(state, hotkey, coldkey, shares);
     }
 }
 
@@ -317,7 +326,7 @@ pub(crate) fn rename(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) 
 }
 
 /// Finds the baskets whose holders are owed more shares than exist. The value of a stake is rounded, so each holder may
-/// be owed too much by the shares of one unit of stake.
+/// be owed too much by the shares of one unit of stake. The holders together also gain by rule 7.
 pub(crate) fn violations(state: &dyn StateRead) -> Vec<Violation> {
     let marked = BASKET_WATERMARKS.iter(state).map(|((hotkey, _), _)| hotkey);
     let hotkeys: BTreeSet<AccountId> = BASKETS.iter(state).map(|(hotkey, _)| hotkey).chain(marked).collect();
@@ -330,7 +339,8 @@ pub(crate) fn violations(state: &dyn StateRead) -> Vec<Violation> {
 
         let Basket { shares, rate, .. } = BASKETS.read(state, &hotkey);
         let rounding = rate.to_u64().saturating_add(1).saturating_mul(holders.len() as u64);
-        if !BASKETS.contains(state, &hotkey) || owed > shares.saturating_add(rounding) {
+        let most = shares.saturating_add(rounding).saturating_add(MAX_SHARES_GIVEN_AWAY);
+        if !BASKETS.contains(state, &hotkey) || owed > most {
             violations.push(Violation::Basket { hotkey, owed, shares });
         }
     }

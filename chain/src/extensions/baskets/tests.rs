@@ -489,3 +489,46 @@ fn random_histories_pay_out_the_whole_basket() {
         assert!(basket.shares < 5_000_000, "{basket:?} is left in run {seed}");
     }
 }
+
+/// A network with runtime 608 before its first block.
+fn of_608() -> Bare {
+    let genesis = genesis_495().with_runtime(Runtime::NEWEST);
+    Bare { state: MemoryChain::new(&genesis).expect("the genesis builds").state, block: block(0) }
+}
+
+#[test]
+fn from_runtime_608_on_the_author_gets_the_fee_of_bought_shares() {
+    let fees = [Bare::of_495(), of_608()].map(|mut net| {
+        net.deposit(1, Alpha::whole(100));
+        let before = accounts::balance(&net.state, &account("//Bob"));
+        net.must("//Eve", buy(65_535_000));
+        accounts::balance(&net.state, &account("//Bob")).saturating_sub(before).units()
+    });
+    assert_eq!(fees, [0, u64::from(params::subnet(&of_608().state, 1).fee_rate) * 1_000]);
+}
+
+#[test]
+fn from_runtime_608_on_a_watermark_is_rounded_down() {
+    let [of_495, of_608] = [Bare::of_495(), of_608()].map(|mut net| {
+        net.deposit(1, Alpha::whole(100));
+        net.must("//Eve", stake(7));
+        let rate = baskets::basket(&net.state, &val()).expect("a basket").rate.to_bits();
+        baskets::watermark(&net.state, &val(), &account("//Eve")) - ((rate * i128::from(7 * TAO)) >> 32)
+    });
+    assert_eq!((of_495, of_608), (1, 0));
+}
+
+#[test]
+fn from_runtime_608_on_a_claim_leaves_alpha_that_sells_for_nothing() {
+    let mut net = of_608();
+    net.deposit(1, Alpha::whole(100));
+    net.change(|state| {
+        subnets::update(state, 2, |subnet| subnet.alpha_out = subnet.alpha_out.saturating_add(Alpha::new(1)));
+        stakes::increase(state, 2, &val(), &ESCROW, Alpha::new(1));
+        subnets::update(state, 2, |subnet| subnet.pool.alpha = subnet.pool.alpha.saturating_mul(100));
+    });
+
+    assert!(claimed(&net.must("//Ferdie", claim())) > 0);
+    assert!(net.held(&val()).contains(&(2, 1)));
+    assert_eq!(burned::counted(&net.state, 2), Alpha::ZERO);
+}

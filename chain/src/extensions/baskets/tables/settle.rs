@@ -24,6 +24,7 @@ use crate::{
         stakes::{self, root_stake, root_stake_of},
         subnets::{self, ROOT},
     },
+    old_rules,
     state::{Overlay, StateRead},
 };
 use taonet_subnets::{
@@ -135,7 +136,7 @@ fn deposit(
     Ok(Some(Event::BasketDeposited { hotkey: *hotkey, tao: added, shares }))
 }
 
-/// Recycles the dividends that wait on a subnet, and sells all holdings there, before the subnet is dissolved.
+/// Sells all holdings on a subnet before it is dissolved, and recycles the dividends that still wait there.
 pub(crate) fn leave_subnet(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     // This only asks whether the network has baskets.
     if !is_escrow(state, &ESCROW) {
@@ -147,8 +148,19 @@ pub(crate) fn leave_subnet(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
         recycle(state, &hotkey, netuid, alpha);
     }
 
+    // Each sale lowers the price for the next, so the order matters.
+    let is_old = old_rules::emission::dissolves_unsettled_baskets(state);
+    let mut hotkeys = stakes::staking_hotkeys(state, &ESCROW);
+    if !is_old {
+        hotkeys.retain(|hotkey| !stakes::stake(state, netuid, hotkey, &ESCROW).is_zero());
+        hotkeys.sort_by_cached_key(AccountId::storage_order);
+    }
+
     let mut events = Vec::new();
-    for hotkey in stakes::staking_hotkeys(state, &ESCROW) {
+    for hotkey in hotkeys {
+        if !is_old {
+            events.extend(settle(state, &hotkey));
+        }
         events.extend(trade::cash_in(state, &hotkey, netuid));
     }
     events

@@ -16,7 +16,7 @@
 //! 3. A claim skips *dust*: a holding that is tiny, or of which the coldkey's part is tiny. That part stays in the
 //!    basket for the other holders.
 //! 4. A claim that would pay less than the threshold does nothing more than rule 1.
-//! 5. Alpha that a pool does not buy is burned.
+//! 5. Alpha that a pool does not buy stays in the basket. It is burned only when its subnet is dissolved.
 //! 6. TAO that buys shares is divided among the holdings by their value, and buys more of each. In an empty basket it
 //!    becomes cash. It gets shares for the value that it has added, but no larger a fraction of the shares than it has
 //!    added to any holding. So buying and claiming at once never gains anything.
@@ -25,9 +25,10 @@
 
 use super::{
     BASKETS, Basket, ESCROW, Holding, follow_stake, holding, holdings, owed, raise_watermark, scaled,
-    sell_to, settle, threshold, value,
+    sell_to, sellable, settle, threshold, value,
 };
 use crate::{
+    block::BlockContext,
     crypto::AccountId,
     error::{CallError, ensure},
     event::Event,
@@ -37,6 +38,7 @@ use crate::{
         issuance, maturity, params, pools, stakes,
         subnets::{self, ROOT},
     },
+    old_rules,
     state::{Overlay, StateRead},
 };
 use taonet_subnets::{
@@ -93,7 +95,10 @@ fn prepare(
     // Holdings that are worth less than the threshold become cash.
     let mut all = holdings(state, hotkey);
     let least = threshold(state);
-    let small = Vec::from_iter(all.iter().filter(|held| held.netuid != ROOT && held.value < least).copied());
+    let is_small = |held: &&Holding| {
+        held.netuid != ROOT && held.value < least && for_sale(state, held.netuid, held.alpha) == held.alpha
+    };
+    let small = Vec::from_iter(all.iter().filter(is_small).copied());
     if !small.is_empty() {
         for held in &small {
             events.extend(cash_in(state, hotkey, held.netuid));
@@ -145,7 +150,7 @@ pub(crate) fn claim(
         let part = scaled(alpha.units(), plan.shares, basket.shares).max(due.units().min(1));
         let proceeds = match netuid {
             ROOT => due,
-            _ => sell(state, hotkey, netuid, Alpha::new(part), &mut events)?,
+            _ => sell(state, hotkey, netuid, for_sale(state, netuid, Alpha::new(part)), &mut events)?,
         };
         tao = tao.saturating_add(if plan.shares == basket.shares { proceeds } else { proceeds.min(due) });
     }
@@ -169,6 +174,11 @@ pub(crate) fn claim(
     }
     events.push(Event::BasketClaimed { hotkey, coldkey, tao });
     Ok((tao, events))
+}
+
+/// The part of `amount` that a claim takes out of a holding (rule 5).
+fn for_sale(state: &dyn StateRead, netuid: u16, amount: Alpha) -> Alpha {
+    if old_rules::emission::burns_unsold_holdings(state) { amount } else { sellable(state, netuid, amount) }
 }
 
 /// Sells a whole holding for cash. If the TAO cannot be paid, the holding stays.
@@ -223,6 +233,7 @@ fn sell(
 /// Buys shares with the TAO of a coldkey. The TAO is divided among the holdings by their value (rule 6).
 pub(crate) fn buy_shares(
     state: &mut Overlay<'_>,
+    block: &BlockContext,
     hotkey: &AccountId,
     coldkey: &AccountId,
     tao: Tao,
@@ -241,7 +252,7 @@ pub(crate) fn buy_shares(
         let part =
             if is_last { left } else { Tao::new(scaled(tao.units(), held.value.units(), worth.units())) };
         left = left.saturating_sub(part);
-        buy(state, hotkey, coldkey, held.netuid, part)?;
+        buy(state, block, hotkey, coldkey, held.netuid, part)?;
 
         let now = holding(state, hotkey, held.netuid);
         after = after.saturating_add(now.value);
@@ -259,7 +270,7 @@ pub(crate) fn buy_shares(
 
     // In an empty basket, the TAO becomes cash.
     if before.is_empty() {
-        buy(state, hotkey, coldkey, ROOT, tao)?;
+        buy(state, block, hotkey, coldkey, ROOT, tao)?;
         after = tao;
     }
 
@@ -276,9 +287,10 @@ pub(crate) fn buy_shares(
     Ok(Event::BasketStakedIn { hotkey: *hotkey, coldkey: *coldkey, tao, value: added, shares })
 }
 
-/// Adds to a holding with the TAO of a coldkey. The pool's fee stays in the subnet's account (matches subtensor).
+/// Adds to a holding with the TAO of a coldkey.
 fn buy(
     state: &mut Overlay<'_>,
+    block: &BlockContext,
     hotkey: &AccountId,
     coldkey: &AccountId,
     netuid: u16,
@@ -300,8 +312,14 @@ fn buy(
 
     stakes::increase(state, netuid, hotkey, &ESCROW, trade.paid_out);
     maturity::note_purchase(state, netuid, trade.paid_in);
+
+    let mut inflow = tao;
+    if !old_rules::emission::keeps_basket_fees(state) {
+        pools::pay_author(state, block, netuid, trade.fee)?;
+        inflow = trade.paid_in;
+    }
     subnets::update(state, netuid, |subnet| {
-        subnet.protocol_flow = subnet.protocol_flow.saturating_add(subnets::signed(tao));
+        subnet.protocol_flow = subnet.protocol_flow.saturating_add(subnets::signed(inflow));
     });
     Ok(())
 }
