@@ -282,7 +282,8 @@ parameters! {
         62 network_min_lock; 63 subnet_limit; 64 lock_reduction_interval; 68 max_delegate_take; 69 min_delegate_take;
         82 coldkey_swap_delay; 83 coldkey_swap_reannounce_delay; 94 transfers_enabled; 101 reveal_period;
         102 commit_reveal_enabled; 112 min_allowed_uids; 114 min_non_immune_uids; 123 voting_power_ema_alpha { alpha };
-        135 activity_cutoff_factor { factor_milli }; 146 liquid_alpha_consensus_mode; 177 pool_liquidity_tax_bps { bps };
+        135 activity_cutoff_factor { factor_milli }; 146 liquid_alpha_consensus_mode;
+        #[Since(608)] 154 epoch_consensus; 177 pool_liquidity_tax_bps { bps };
         180 tao_removal_mode { mode };
     }
     19 AdminUtils {
