@@ -76,6 +76,7 @@ const METADATA_HASHES: &[(u32, &str)] = &[
     (112, "8c972a7dddd69514f49a4826c4e517b64081c7b401fafc3962bcc79bea52c7c2"),
     (113, "166f9b91322549aca75f7b2e60619cd7be6513e3e94ed24ac1d52936b59aaf77"),
     (114, "ad184198007b6995855a399bcf57f490b3e6189aa38bc252b0c2ddf0715c8bee"),
+    (608_001, "1de3f5c733e12df283708c03103ebb9bbe44d2b11ac4ccb2a7cdcf47e33b4139"),
 ];
 
 /// The version of the format that signatures cover.
