@@ -209,6 +209,9 @@ fn forget(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     if super::added_params::runtime(state).commitments_end_with_uid {
         super::identities::forget_commitment(state, netuid, hotkey);
     }
+    if !crate::old_rules::subnets_495::has_fewer_records(state) {
+        super::identities::forget_bonds_reset(state, netuid, hotkey);
+    }
 
     UIDS.remove(state, &(*hotkey, netuid));
     AXONS.remove(state, &(netuid, *hotkey));

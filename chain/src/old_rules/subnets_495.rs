@@ -32,8 +32,10 @@ flags! {
     /// subnet takes its netuid, even if a lower one is free.
     frees_netuid_at_once before ExactDissolution;
     /// A creation and a change of the consensus do not report the parameters that they set. A registration reports its
-    /// payment last, and a trim keeps the records of dividends.
+    /// payment last, a trim keeps the records of dividends, and a deregistration that of a reset of bonds.
     has_fewer_records before SubnetRecords;
+    /// Voting power counts a stake once, however many mechanisms the subnet has.
+    counts_voting_stake_once before VotingPowerPerMechanism;
 }
 
 /// The protocol takes part in the rounding of a dissolution, and each stake is paid by itself.

@@ -61,6 +61,7 @@ changes! {
     608 WiderFreezeWindow "The freeze window also precedes an overdue epoch, and applies to extrinsics for root.";
     608 NullCleanup "Null consensus ignores a reset of bonds, and its trim removes the weights without a permit.";
     608 ExactDissolution "A dissolution rounds and refunds as subtensor does, and its netuid inherits other things.";
+    608 VotingPowerPerMechanism "Voting power counts a stake once for each mechanism.";
     608 SubnetRecords "Creations, registrations, trims and changes of the consensus leave subtensor's events and records.";
 
     // Keys and proxies.

@@ -4,20 +4,19 @@
 use crate::{
     AccountId, Call, CallError, Event, Genesis, admit,
     call::AxonInfo,
-    calls::{dispatch::dispatch_as, prelude::Origin},
     extensions::hooks,
     extrinsic::SPEC_VERSION,
-    ledger::{accounts, emission, epochs, identities::Field, params, subnets},
+    ledger::{accounts, children, emission, epochs, identities::Field, params, subnets, voting_power},
     memory::MemoryChain,
     params::{Param, ParamId, Scope},
     state::Overlay,
     testing::{
-        account, block, call, change, extrinsic, latest_chain, latest_genesis, newest_chain, newest_genesis,
-        signed,
+        account, call, change, extrinsic, latest_chain, latest_genesis, newest_chain, newest_genesis, signed,
     },
     violations,
 };
 use parity_scale_codec::{Compact, Encode};
+use std::assert_matches;
 use taonet_subnets::{
     amount::Tao,
     emission::split::{Split, WHOLE, part_of_whole},
@@ -200,17 +199,33 @@ fn the_freeze_window_precedes_an_overdue_epoch() {
 
 #[test]
 fn roots_freeze_window_binds_only_extrinsics() {
-    let set = |is_extrinsic| -> [Verdict; 2] {
-        under_both(|state| {
-            configure(state, "admin_freeze_window=10");
-            let sudo = account(OWNER);
-            let change = Call::SetParam { netuid: Some(0), param: ParamId::immunity_period, value: 5 };
-            dispatch_as(state, &block(500), Origin { is_extrinsic, ..Origin::key(&sudo) }, &change).map(drop)
-        })
-    };
+    // The window is longer than root's tempo, so it has begun.
+    let results = configured("admin_freeze_window=200").map(|mut chain| {
+        let native = Call::SetParam { netuid: Some(0), param: ParamId::immunity_period, value: 5 };
+        assert_matches!(call(&mut Overlay::new(&chain.state), 1, OWNER, &native), Ok(_));
 
-    assert_eq!(set(false), [Ok(()); 2]);
-    assert_eq!(set(true), [Ok(()), Err(CallError::AdminActionProhibitedDuringWeightsWindow)]);
+        // `Sudo.sudo` with `AdminUtils.sudo_set_immunity_period`.
+        let transaction = extrinsic(&chain, OWNER, SPEC_VERSION, &([12u8, 0, 19, 13], 0u16, 5u16).encode());
+        let (_, outcome) = chain.produce(vec![transaction]);
+        outcome.events.into_iter().find(|event| matches!(event, Event::Sudid { .. }))
+    });
+
+    let errors = [None, Some(CallError::AdminActionProhibitedDuringWeightsWindow)];
+    assert_eq!(results, errors.map(|error| Some(Event::Sudid { error })));
+}
+
+#[test]
+fn voting_power_counts_a_stake_once_for_each_mechanism() {
+    let multiples = under_both(|state| {
+        configure(state, "max_allowed_uids=64 mechanism_count=2 voting_power_ema_alpha=1000000000000000000");
+        call(state, 1, OWNER, &Call::EnableVotingPowerTracking { netuid: 1 }).expect("the owner");
+        voting_power::update(state, 1, 2);
+
+        let hotkey = account(VALIDATOR);
+        let power = voting_power::of_subnet(state, 1).expect("it is tracked").of_hotkeys[&hotkey];
+        power / children::stake_weight(state, 1, &hotkey)
+    });
+    assert_eq!(multiples, [1, 2]);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 //! Rules:
 //! 1. While a subnet tracks it, each epoch moves the power of every validator with a permit towards its stake weight.
 //!    The step is the part `voting_power_ema_alpha` of the distance. A neuron without a permit has no power.
+//!    The stake counts once for each mechanism (matches subtensor).
 //! 2. A power that falls from `stake_threshold` or more to below it is removed.
 //! 3. Tracking ends at the first epoch that is at least `GRACE_BLOCKS` after the request to end it.
 
@@ -10,6 +11,7 @@ use crate::{
     crypto::AccountId,
     event::Event,
     ledger::{added_params, children, epochs, neurons, params},
+    old_rules,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -61,6 +63,8 @@ pub(crate) fn update(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Option<E
     let alpha = u128::from(added_params::subnet(state, netuid).voting_power_ema_alpha);
     let threshold = params::network(state).stake_threshold;
     let permits = epochs::vectors(state, netuid).permits;
+    let is_counted_once = old_rules::subnets_495::counts_voting_stake_once(state);
+    let mechanisms = if is_counted_once { 1 } else { params::subnet(state, netuid).mechanism_count.into() };
 
     let mut of_hotkeys = BTreeMap::new();
     for (neuron, has_permit) in neurons::neurons(state, netuid).into_iter().zip(permits) {
@@ -70,7 +74,8 @@ pub(crate) fn update(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Option<E
 
         // An exponential moving average: `alpha * stake + (1 - alpha) * old`.
         let old = before.get(&neuron.hotkey).copied().unwrap_or(0);
-        let stake = u128::from(children::stake_weight(state, netuid, &neuron.hotkey));
+        let stake =
+            u128::from(children::stake_weight(state, netuid, &neuron.hotkey).saturating_mul(mechanisms));
         let sum =
             alpha.saturating_mul(stake).saturating_add(ONE.saturating_sub(alpha).saturating_mul(old.into()));
         let new = u64::try_from(sum / ONE).unwrap_or(u64::MAX);

@@ -161,7 +161,7 @@ fn run_call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts:
     let accepts = if is_tempo && has_revised_checks(state) { Accepts::Both } else { accepts };
     let origin = match (context.signer, accepts) {
         (Some(account), Accepts::Account | Accepts::Both) => context.origin(account),
-        (None, Accepts::Root | Accepts::Both) => Origin::key(&root),
+        (None, Accepts::Root | Accepts::Both) => Origin { is_extrinsic: true, ..Origin::key(&root) },
         (Some(_), Accepts::Root) | (None, Accepts::Account) => return Err(CallError::BadOrigin),
     };
 

@@ -37,6 +37,7 @@ use taonet_chain::{
     AccountId, availability,
     extrinsic::{
         Edition,
+        calls::xxhash_128,
         codec::{Compact, Encode},
         types::{FixedI128, FixedU128, SubnetIdentityV3, public::I32F32},
     },
@@ -191,7 +192,12 @@ impl<'a> Subnet<'a> {
     /// The commitments as they are stored in subtensor: deposit, block, and fields.
     fn all_commitments(&self) -> Vec<(AccountId, Vec<Compact<u8>>)> {
         let encoded = |(hotkey, commitment)| (hotkey, compact(&Registration::from(commitment).encode()));
-        identities::commitments(self.state, self.netuid).into_iter().map(encoded).collect()
+        let mut all = identities::commitments(self.state, self.netuid);
+        if Edition::of(self.state) >= Edition::Runtime608 {
+            // This is the order of their storage keys.
+            all.sort_by_cached_key(|(hotkey, _)| xxhash_128(hotkey.0));
+        }
+        all.into_iter().map(encoded).collect()
     }
 }
 
