@@ -19,7 +19,7 @@
 //! An `Item` has a `Part` for each part of its key, and a reader. Their constructors wrap the typed functions of the
 //! table in closures that take and return SCALE bytes, so that all items fit into one map.
 
-mod by_runtime;
+pub(super) mod by_runtime;
 mod emission;
 mod items;
 pub(super) mod miners;

@@ -15,7 +15,6 @@ from conftest import BOOK, Network
 from eth_account import Account
 from eth_utils import function_abi_to_4byte_selector, get_abi_input_types, get_abi_output_types, to_checksum_address
 
-GAMMA = 0x814
 
 
 def plain(kind):
@@ -34,7 +33,7 @@ def left_out():
 
 
 def test_every_function_of_the_sdk_is_served_or_left_out_with_a_reason(start):
-    node = EvmRpc(start("--bare", "--nodes", "1", "--blocks", "manual").url.replace("ws", "http"))
+    node = EvmRpc(start("--bare", "--nodes", "1", "--blocks", "manual", "--runtime", "608").url.replace("ws", "http"))
     patterns, used, silent, served = left_out(), set(), [], 0
     for precompile in PRECOMPILES.values():
         for function in precompile.functions():
@@ -45,13 +44,10 @@ def test_every_function_of_the_sdk_is_served_or_left_out_with_a_reason(start):
             data = function_abi_to_4byte_selector(function) + eth_abi.encode(inputs, values)
             try:
                 answer = bytes.fromhex(node.eth_call({"to": precompile.address, "data": "0x" + data.hex()})[2:])
-                if precompile.index == GAMMA:
-                    assert answer == b"", "precompiles.md says that this address has no code"
-                    continue
                 assert eth_abi.encode(outputs, eth_abi.decode(outputs, answer)) == answer, function["name"]
             except EvmRpcError as error:
                 assert "execution reverted" in str(error), f"{function['name']}: {error}"
-                if "InvalidPrecompileCall" in str(error):
+                if "PrecompileNotModelled" in str(error):
                     name = function["name"]
                     matching = {one for one in patterns if one[0] == precompile.index and fnmatchcase(name, one[1])}
                     used |= matching

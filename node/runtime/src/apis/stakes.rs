@@ -10,7 +10,7 @@ use super::types::structure;
 use crate::{
     ApiError, BlockState,
     old_rules::{self, height_of_answers},
-    storage::types::LockState,
+    storage::{by_runtime::lock_sum, types::LockState},
 };
 use blake2::{Blake2b, Digest, digest::consts::U16};
 use std::collections::{BTreeMap, BTreeSet};
@@ -177,7 +177,12 @@ pub(super) fn conviction(at: &BlockState<'_>, hotkey: &AccountId, netuid: u16) -
 /// The hotkey with the highest conviction on a subnet; `None` if there is no lock.
 pub(super) fn most_convicted(at: &BlockState<'_>, netuid: u16) -> Option<AccountId> {
     let all = locks::convictions(at.state, netuid, height_of_answers(at)).into_iter();
-    let counted = all.filter(|(_, conviction)| *conviction > U64F64::ZERO || !old_rules::apply(at.state));
+    let counted = all.filter(|(hotkey, conviction)| {
+        if old_rules::apply(at.state) {
+            return *conviction > U64F64::ZERO;
+        }
+        [false, true].into_iter().any(|perpetual| lock_sum(at, (netuid, *hotkey), perpetual).is_some())
+    });
     counted.max_by_key(|(_, conviction)| *conviction).map(|(hotkey, _)| hotkey)
 }
 

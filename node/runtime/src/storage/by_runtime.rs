@@ -30,7 +30,7 @@ pub(super) fn hotkeys_with_locks(at: &BlockState<'_>, netuid: u16) -> Vec<Accoun
 }
 
 /// `HotkeyLock` or `DecayingHotkeyLock`. Runtimes 425 and 495 have the owner hotkey's sums in other items.
-pub(super) fn lock_sum(
+pub(crate) fn lock_sum(
     at: &BlockState<'_>,
     (netuid, hotkey): (u16, AccountId),
     perpetual: bool,

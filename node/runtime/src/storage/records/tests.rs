@@ -183,6 +183,44 @@ fn check_block(net: &mut Net) -> Vec<StepEvent> {
     events
 }
 
+/// A network under 495 and one under 608. In each, the owner hotkey has had a perpetual lock of 5 alpha for a block.
+fn with_owners_lock() -> [Net; 2] {
+    [Runtime::up_to(495), Runtime::up_to(608)].map(|runtime| {
+        let mut net = Net::new(runtime, Revision::LATEST, &[]);
+        let hotkey = net.read("SubnetOwnerHotkey", 1u16).expect("an owner hotkey");
+        for call in [
+            Call::AddStake { hotkey, netuid: 1, amount: Tao::whole(100) },
+            Call::SetPerpetualLock { netuid: 1, enabled: true },
+            Call::LockStake { hotkey, netuid: 1, amount: Alpha::whole(5) },
+        ] {
+            assert!(net.call(account("//Alice"), &call), "{call:?}");
+        }
+        net.step();
+        net
+    })
+}
+
+#[test]
+fn since_608_the_owners_locks_are_those_of_its_hotkey() {
+    let masses = with_owners_lock().map(|net| {
+        let hotkey: AccountId = net.read("SubnetOwnerHotkey", 1u16).expect("an owner hotkey");
+        [net.read::<u64>("OwnerLock", 1u16), net.read("HotkeyLock", (1u16, hotkey))]
+    });
+    assert_eq!(masses, [[Some(5_000_000_000), None], [None, Some(5_000_000_000)]]);
+}
+
+#[test]
+fn since_608_a_lock_is_answered_for_the_queried_block() {
+    let blocks_ahead = with_owners_lock().map(|net| {
+        let arguments = (account("//Alice"), 1u16).encode();
+        let answer = net.at(|at| Subtensor.call(at, "StakeInfoRuntimeApi_get_coldkey_lock", &arguments));
+        let lock = Option::<(u64, u128, u64)>::decode(&mut &*answer.expect("an answer"));
+        let (_, _, last_update) = lock.expect("its type").expect("a lock");
+        last_update - net.height
+    });
+    assert_eq!(blocks_ahead, [1, 0]);
+}
+
 #[test]
 fn clients_read_what_was_paid_on_random_networks() {
     let mut seen = BTreeMap::<_, usize>::new();

@@ -149,6 +149,23 @@ fn a_network_with_only_the_first_precompiles_lacks_later_functions() {
 }
 
 #[test]
+fn since_608_what_is_left_out_reverts_with_an_error_that_names_taonet() {
+    let left_out = [(0x804, "swapColdkey(bytes32)"), (0x814, "getGammaEnabled()")];
+    let errors = [crate::testing::chain(), crate::testing::newest_chain()].map(|chain| {
+        let mut world = World { chain, precompile: 0, checked: BTreeSet::new() };
+        world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
+        left_out.map(|(precompile, signature)| {
+            world.precompile = precompile;
+            world.acts(ME, signature, &[n(1)])
+        })
+    });
+
+    let [older, newest] = errors;
+    assert_eq!(older, [InvalidPrecompileCall.to_string(), String::new()]);
+    assert!(newest.iter().all(|reason| reason.contains("taonet does not model")), "{newest:?}");
+}
+
+#[test]
 fn the_addresses_of_eip_55_have_valid_checksums() {
     for text in [
         "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",
