@@ -283,13 +283,16 @@ parameters! {
         82 coldkey_swap_delay; 83 coldkey_swap_reannounce_delay; 94 transfers_enabled; 101 reveal_period;
         102 commit_reveal_enabled; 112 min_allowed_uids; 114 min_non_immune_uids; 123 voting_power_ema_alpha { alpha };
         135 activity_cutoff_factor { factor_milli }; 146 liquid_alpha_consensus_mode;
-        #[Since(608)] 154 epoch_consensus; 177 pool_liquidity_tax_bps { bps };
+        #[Since(608)] 154 epoch_consensus;
+        #[Since(608)] 171 max_timelocked_commits as "MaxTimelockedCommitsPerHotkeySet";
+        177 pool_liquidity_tax_bps { bps };
         180 tao_removal_mode { mode };
     }
     19 AdminUtils {
         1 yuma3_enabled { enabled }; 2 bonds_reset_enabled { enabled }; 3 burn_half_life { burn_half_life };
         4 burn_increase_mult { burn_increase_mult }; 5 emission_enabled { enabled };
         6 collateral_lock_share { lock_share }; 7 collateral_drain_ratio { drain_ratio };
+        #[Since(608)] 24 split_rate_limit { rate_limit } as "SubnetEmissionWeightsRateLimitSet";
         39 flow_price_maturity_lambda { value }; 42 flow_price_liquidity_k { value };
     }
     28 Swap {

@@ -237,7 +237,9 @@ items! {
         #[Since(608)] NetworkLastLockCost[] = Some(NetworkParams::DEFAULT.network_min_lock), readers::last_lock_cost;
         CommitRevealWeightsVersion[] = Some(COMMIT_REVEAL_VERSION), no_value::<(), u16>;
         DissolveCleanupQueue[] = Some(Vec::new()), |at, ()| Some(keys::DISSOLUTIONS.list(at.state, &()));
-        LastRateLimitedBlock[I rate_limit_keys] = Some(0), last_rate_limited;
+        #[Before(608)] LastRateLimitedBlock[I rate_limit_keys] = Some(0), last_rate_limited;
+        #[Since(608)] LastRateLimitedBlock[I subnet_records::rate_limit_keys] = Some(0),
+            subnet_records::last_rate_limited;
         EmissionGateBar[] = Some(FixedU128 { bits: 0 }), emission::bar;
         #[Since(608)]
         SubnetEmissionWeights[I netuids] = Some(BoundedVec(Split::DEFAULT.parts().to_vec())), emission::split;

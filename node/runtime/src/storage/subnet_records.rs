@@ -1,15 +1,18 @@
 //! Reads the records of subnets and neurons that clients get in subtensor's own form since runtime 608.
 
 use super::{
-    readers::{all_of, netuids, non_empty, positive},
-    types::UsageTracker,
+    readers::{self, all_of, netuids, non_empty, positive},
+    types::{Hyperparameter608, RateLimitKey608, UsageTracker},
 };
 use crate::BlockState;
 use taonet_chain::{
     AccountId, Hash,
-    extrinsic::types::public::U96F32,
-    ledger::{added_params::runtime, commits, identities, keys, subnets},
-    params::changes::Change,
+    extrinsic::{
+        codec::{Decode, Encode},
+        types::public::U96F32,
+    },
+    ledger::{added_params::runtime, commits, identities, keys, params, subnets},
+    params::{ParamId, changes::Change},
 };
 
 fn is_exact(at: &BlockState<'_>) -> bool {
@@ -63,4 +66,37 @@ pub(super) fn hash_commits(
         }
     });
     non_empty(entries.collect())
+}
+
+/// The keys of `LastRateLimitedBlock` that may have a value. Runtime 608 has more hyperparameters than the older ones,
+/// and gives the number of their `EmissionWeights` to `BurnRegistrationAllowed`.
+pub(super) fn rate_limit_keys(at: &BlockState<'_>, (): ()) -> Vec<RateLimitKey608> {
+    use Hyperparameter608::{Difficulty, EmissionWeights, MinDifficulty};
+
+    let mut all = Vec::from_iter(readers::rate_limit_keys(at, ()).iter().filter_map(with_same_bytes));
+    for netuid in used_netuids(at, ()) {
+        let names = [MinDifficulty, Difficulty, EmissionWeights];
+        all.extend(names.map(|name| RateLimitKey608::OwnerHyperparamUpdate(netuid, name)));
+    }
+    all
+}
+
+/// The block of the last action that counts for a rate limit.
+pub(super) fn last_rate_limited(at: &BlockState<'_>, key: RateLimitKey608) -> Option<u64> {
+    let older = || readers::last_rate_limited(at, with_same_bytes(&key)?);
+    let RateLimitKey608::OwnerHyperparamUpdate(netuid, name) = &key else { return older() };
+
+    let clock = match name {
+        Hyperparameter608::BurnRegistrationAllowed => ParamId::registration_allowed,
+        Hyperparameter608::MinDifficulty => ParamId::min_difficulty,
+        Hyperparameter608::Difficulty => ParamId::difficulty,
+        Hyperparameter608::EmissionWeights => ParamId::split_owner,
+        _ => return older(),
+    };
+    positive(params::owner_clock(at.state, *netuid, clock))
+}
+
+/// The key of the other runtimes that has the same encoding, if there is one.
+fn with_same_bytes<Key: Encode, Other: Decode>(key: &Key) -> Option<Other> {
+    Other::decode(&mut key.encode().as_slice()).ok()
 }

@@ -67,6 +67,20 @@ public_types! {
         BurnHalfLife, BurnIncreaseMult, SubnetEmissionEnabled, MinChildkeyTake, ActivityCutoffFactorMilli, TriggerEpoch,
         CollateralLockShare, CollateralDrainRatio, LiquidAlphaConsensusMode, EpochConsensus, EmissionWeights
     }
+    "pallet_subtensor" enum RateLimitKey608 as RateLimitKey<AccountId = AccountId> {
+        SetSNOwnerHotkey(u16), OwnerHyperparamUpdate(u16, Hyperparameter608), NetworkLastRegistered,
+        LastTxBlock(AccountId), LastTxBlockChildKeyTake(AccountId), LastTxBlockDelegateTake(AccountId),
+        AddStakeBurn(u16)
+    }
+    "pallet_subtensor::utils::rate_limiting" enum Hyperparameter608 as Hyperparameter {
+        Unknown, ServingRateLimit, MaxDifficulty, AdjustmentAlpha, MaxWeightLimit, ImmunityPeriod, MinAllowedWeights,
+        Kappa, Rho, ActivityCutoff, PowRegistrationAllowed, MinBurn, MaxBurn, BondsMovingAverage, BondsPenalty,
+        CommitRevealEnabled, LiquidAlphaEnabled, AlphaValues, WeightCommitInterval, TransferEnabled,
+        AlphaSigmoidSteepness, Yuma3Enabled, BondsResetEnabled, ImmuneNeuronLimit, RecycleOrBurn, MaxAllowedUids,
+        BurnHalfLife, BurnIncreaseMult, SubnetEmissionEnabled, MinChildkeyTake, ActivityCutoffFactorMilli, TriggerEpoch,
+        CollateralLockShare, CollateralDrainRatio, LiquidAlphaConsensusMode, EpochConsensus, BurnRegistrationAllowed,
+        MinDifficulty, Difficulty, EmissionWeights, SubnetGammaEnabled, CommitBurn
+    }
 }
 
 impl SafeFloat {
