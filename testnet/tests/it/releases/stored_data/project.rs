@@ -56,6 +56,10 @@ fn unpack(release: &str, home: &Path) -> Stored {
     // With other inodes, the network would count as a copy from somebody else.
     let inode = network.join(".isolation").metadata().expect("a folder").ino();
     replace_value(&network.join(".isolation/settings.json"), "/inode", json!(inode));
+    let variables = network.join("programs.json");
+    if variables.exists() {
+        replace_value(&variables, "/inode", json!(network.metadata().expect("a folder").ino()));
+    }
     for (file, pointer) in [("m/coldkeypub.txt", "/neurons/0/origin"), (SERVICE_MARKER, "/services/0/origin")]
     {
         if let Ok(file) = network.join(file).metadata() {
