@@ -20,6 +20,8 @@ flags! {
     /// `set_children` has a rate limit, and anybody can request no children. A request waits for the whole cool-down
     /// and one more block, and requests are granted in the order of their accounts.
     has_slow_children before PromptChildren;
+    /// Root validators lend to a subnet whose owner hotkey is the burn account.
+    lends_to_nobody before PromptChildren;
     /// A real account pays for its delegate even if the proxy refuses the call, and that delegate needs an account.
     /// The mempool does not look into a batch of free calls.
     has_first_proxies before RevisedProxies;

@@ -77,7 +77,9 @@ fn all_to_owner(state: &dyn StateRead, netuid: u16) -> Option<Vec<Link>> {
     }
 
     let owner_hotkey = subnets::subnet(state, netuid)?.owner_hotkey?;
-    Some(vec![(u64::MAX, owner_hotkey)])
+    // The burn account stands for no hotkey, as on a localnet's first subnet.
+    let exists = owner_hotkey != accounts::BURN_ACCOUNT || old_rules::keys::lends_to_nobody(state);
+    exists.then(|| vec![(u64::MAX, owner_hotkey)])
 }
 
 /// Lets a member lend to the owner hotkey of a subnet, unless it has opted out or has chosen children there.

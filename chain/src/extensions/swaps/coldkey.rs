@@ -307,9 +307,17 @@ fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) -> boo
     }
     stakes::replace_coldkey(state, old, new, &staying);
 
-    if claims::has_root_stake(state, new) {
-        claims::leave_without_stake(state, old);
+    // The order decides which places the coldkeys get in the list.
+    let has_root_stake = claims::has_root_stake(state, new);
+    let is_old = old_rules::keys::announces_coldkey_swaps(state);
+    if has_root_stake {
+        if is_old {
+            claims::leave_without_stake(state, old);
+        }
         claims::enter(state, new);
+    }
+    if !is_old {
+        claims::leave_without_stake(state, old);
     }
 
     staying.is_empty()
