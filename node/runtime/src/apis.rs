@@ -208,7 +208,7 @@ apis! { at;
         get_stake_info_for_coldkey(coldkey_account: AccountId) -> Vec<StakeInfo> =
             stakes::of_coldkey(at, &coldkey_account);
         get_stake_info_for_coldkeys(coldkey_accounts: Vec<AccountId>) -> Vec<(AccountId, Vec<StakeInfo>)> =
-            stakes::distinct(coldkey_accounts)?.into_iter()
+            stakes::requested(at, coldkey_accounts)?.into_iter()
                 .map(|coldkey| (coldkey, stakes::of_coldkey(at, &coldkey))).collect();
         get_stake_info_for_hotkey_coldkey_netuid(
             hotkey_account: AccountId, coldkey_account: AccountId, netuid: u16
@@ -218,7 +218,7 @@ apis! { at;
         ) -> BTreeMap<AccountId, BTreeMap<u16, StakeAvailability>> = {
             let mut chosen = ledger::netuids(at.state);
             chosen.retain(|netuid| netuids.as_ref().is_none_or(|only| only.contains(netuid)));
-            stakes::distinct(coldkey_accounts)?.into_iter()
+            stakes::requested(at, coldkey_accounts)?.into_iter()
                 .map(|coldkey| (coldkey, stakes::availability(at, &coldkey, &chosen))).collect()
         };
         get_stake_fee(

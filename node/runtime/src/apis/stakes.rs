@@ -73,15 +73,20 @@ structure! {
     }
 }
 
-/// Removes duplicates from the coldkeys of a request.
-pub(super) fn distinct(mut coldkeys: Vec<AccountId>) -> Result<Vec<AccountId>, ApiError> {
+/// Checks the number of coldkeys in a request. Runtimes 425 and 495 answer only once for a repeated coldkey.
+pub(super) fn requested(
+    at: &BlockState<'_>,
+    mut coldkeys: Vec<AccountId>,
+) -> Result<Vec<AccountId>, ApiError> {
     if coldkeys.len() > MAX_COLDKEYS {
         let sentence = format!("the call asks for more than {MAX_COLDKEYS} coldkeys");
         return Err(ApiError::invalid(sentence, "Ask for fewer at a time."));
     }
 
-    let mut known = BTreeSet::new();
-    coldkeys.retain(|coldkey| known.insert(*coldkey));
+    if old_rules::apply(at.state) {
+        let mut known = BTreeSet::new();
+        coldkeys.retain(|coldkey| known.insert(*coldkey));
+    }
     Ok(coldkeys)
 }
 

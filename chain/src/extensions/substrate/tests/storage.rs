@@ -30,7 +30,7 @@ fn newest() -> MemoryChain {
 
 #[test]
 fn every_parameter_with_an_item_can_be_written() {
-    let base = newest().state;
+    let base = crate::testing::newest_chain().state;
     for (param, name) in Param::all().filter_map(|param| Some((param, param.storage_item()?))) {
         let state = &mut Overlay::new(&base);
         assert_eq!(write(state, vec![item("MaxAllowedUids", 1u16, 100u16)]), Ok(()));
@@ -41,6 +41,14 @@ fn every_parameter_with_an_item_can_be_written() {
         assert_eq!(write(state, vec![item]), Ok(()), "{name}");
         assert_eq!(added_params::value(state, netuid, param.id), Some(new), "{name}");
     }
+}
+
+#[test]
+fn an_older_runtime_does_not_know_the_item_of_a_newer_parameter() {
+    let items = vec![item("PoolLiquidityTaxBps", (), 5u16)];
+    assert!(writes(&items, Edition::Runtime608).is_ok());
+    assert!(writes(&items, Edition::NewerStorage).is_err());
+    assert_eq!(write(&mut Overlay::new(&newest().state), items), Err(CallError::InvalidValue));
 }
 
 #[test]
