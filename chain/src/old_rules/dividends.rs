@@ -49,6 +49,8 @@ use taonet_subnets::{
 flags! {
     /// The cut of a subnet without an owner stays in `alpha_out`.
     keeps_cut_without_owner before DividendsBySource;
+    /// The event with the miners' incentives comes after those of the payments.
+    reports_incentives_last before ExactIncentives;
     /// Under Null consensus too, the reward of a hotkey's only staker buys new shares.
     always_buys_shares before ExactShares;
 }

@@ -73,7 +73,8 @@ pub(super) fn run(
 
     let index = count_epoch(state, netuid, block);
     let amounts = earnings.iter().map(|earned| earned.incentive).collect();
-    events.push(Event::IncentiveAlphaEmittedToMiners { netuid, amounts });
+    let place = if old_rules::dividends::reports_incentives_last(state) { events.len() } else { 0 };
+    events.insert(place, Event::IncentiveAlphaEmittedToMiners { netuid, amounts });
     events.push(Event::EpochRan { netuid, index, block });
     events
 }

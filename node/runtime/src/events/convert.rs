@@ -102,6 +102,14 @@ fn of_stake(event: Event) -> Option<SubtensorEvent> {
             amount: tao.units(),
         },
         Event::RootClaimed { coldkey, tao, .. } => SubtensorEvent::RootClaimed { coldkey, tao: tao.units() },
+        Event::BasketClaimDustSkipped { hotkey, coldkey, holdings, tao } => {
+            SubtensorEvent::BasketClaimDustSkipped {
+                hotkey,
+                coldkey,
+                rows: holdings,
+                forfeited_tao_est: tao.units(),
+            }
+        }
         Event::RootClaimTypeSet { coldkey, claim_type } => {
             SubtensorEvent::RootClaimTypeSet { coldkey, root_claim_type: claim_type.into() }
         }

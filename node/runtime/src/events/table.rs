@@ -127,6 +127,8 @@ events! {
         116 BasketDeposited { hotkey: AccountId, tao: u64, shares: u64 };
         117 BasketStakedIn { hotkey: AccountId, coldkey: AccountId, tao: u64, value: u64, shares: u64 };
         118 BasketClaimed { hotkey: AccountId, coldkey: AccountId, tao: u64 };
+        #[Since(608)]
+        152 BasketClaimDustSkipped { hotkey: AccountId, coldkey: AccountId, rows: u32, forfeited_tao_est: u64 };
         119 BasketHoldingConverted { hotkey: AccountId, netuid: u16, tao: u64 };
         120 VotingPowerTrackingEnabled { netuid: u16 };
         121 VotingPowerTrackingDisableScheduled { netuid: u16, disable_at_block: u64 };
