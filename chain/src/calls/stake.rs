@@ -406,11 +406,17 @@ fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Posit
     state.attempt(sell).ok()
 }
 
-/// Sells all nominations below the minimum, ordered by hotkey, then coldkey, then subnet. This runs when the minimum is
-/// raised.
+/// Sells all nominations below the minimum, in the order of subtensor's storage. This runs when the minimum is raised.
 pub(super) fn clear_all_small(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
     let mut events = Vec::new();
-    for (hotkey, coldkey, netuid) in stakes::shares_after(state, None, usize::MAX) {
+    let mut positions = stakes::shares_after(state, None, usize::MAX);
+    if !old_rules::pools::forces_small_sales(state) {
+        positions.sort_by_cached_key(|(hotkey, coldkey, netuid)| {
+            (hotkey.storage_order(), coldkey.storage_order(), netuid.to_le_bytes())
+        });
+    }
+
+    for (hotkey, coldkey, netuid) in positions {
         events.extend(clear_if_small(state, block, Position { coldkey, hotkey, netuid }));
     }
     events

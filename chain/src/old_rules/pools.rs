@@ -17,7 +17,8 @@ flags! {
     rounds_for_traders before ExactTrades;
     /// A purchase leaves a remainder below the existential deposit with the subnet, and all that it pays counts as staked.
     keeps_remainders before RefundedPurchases;
-    /// A small nomination is removed even if it is locked or its sale fails, and the lock falls by as much.
+    /// A small nomination is removed even if it is locked or its sale fails, and the lock falls by as much. Several
+    /// are sold in the order of their keys, not of their hashes.
     forces_small_sales before BoundNominationsStay;
     /// The moving price of a subnet stands still while it does not emit.
     freezes_idle_prices before PricesAfterBaskets;
