@@ -6,7 +6,8 @@
 use serde::Serialize;
 use taonet_chain::{
     AccountId,
-    ledger::{accounts::subnet_account, params, subnets},
+    ledger::{accounts::subnet_account, issuance, params, subnets},
+    params::rules::Removal,
     state::{StateRead, movements::Movement},
 };
 
@@ -28,6 +29,8 @@ pub struct Proceeds {
     pub received: u64,
     /// What nobody received.
     pub recycled: u64,
+    /// Whether that was burned, and so still counts as issued.
+    pub is_burned: bool,
     /// Whether the alpha in the pool claimed a share.
     pub pool_had_claim: bool,
 }
@@ -43,7 +46,8 @@ impl Proceeds {
     ) -> Proceeds {
         let is_of_genesis = subnets::subnet(before, netuid).is_some_and(|subnet| subnet.registered_at == 0);
         let pool_had_claim = !is_of_genesis || params::network(before).payout().pool_always_has_a_claim();
-        let mut proceeds = Proceeds { received: 0, recycled: 0, pool_had_claim };
+        let is_burned = issuance::removal(before) == Removal::Burn;
+        let mut proceeds = Proceeds { received: 0, recycled: 0, is_burned, pool_had_claim };
 
         // A sale is paid from the same account, but nothing can be sold after the dissolution. So that is the last
         // call, or the block step, that takes TAO from the account.

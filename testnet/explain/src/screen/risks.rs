@@ -47,9 +47,9 @@ fn dissolution(page: &mut Page, stake: &Stake, &Dissolution { netuid, block, pro
     step!(page, " dissolved", "subnet {netuid} in block {}{}", grouped(block), cost.unwrap_or_default());
 
     let rule = "the pool's TAO was divided in proportion to alpha";
-    let Some(Proceeds { received, recycled, pool_had_claim }) = proceeds else {
+    let Some(Proceeds { received, recycled, is_burned, pool_had_claim }) = proceeds else {
         step!(page, "", "what {name} received is unknown without the state before that block");
-        step!(page, "", "{rule}. On most subnets the pool's own alpha claims a share too, which is recycled");
+        step!(page, "", "{rule}. On most subnets the pool's own alpha claims a share too, which nobody gets");
         return;
     };
 
@@ -59,7 +59,8 @@ fn dissolution(page: &mut Page, stake: &Stake, &Dissolution { netuid, block, pro
         "On a subnet from the genesis the pool's own alpha claims no share, but alpha that the chain has bought does"
     };
     step!(page, "", "{name} received {} τ", rounded(received));
-    step!(page, "", "{rule}. {others}, so {} τ was recycled", rounded(recycled));
+    let removal = if is_burned { "burned" } else { "recycled" };
+    step!(page, "", "{rule}. {others}, so {} τ was {removal}", rounded(recycled));
 }
 
 /// An amount with its sign. An amount that is rounded to zero gets a plus.

@@ -4,7 +4,7 @@
 //! 1. Two *placeholder* subnets without neurons or epochs stand for all others. Their moving prices are chosen so that
 //!    the subnet gets its share of the TAO, and never change. The smaller one is the bar of the emission gate.
 //! 2. Their owner has so much TAO that the issuance, and so the TAO of a block, is that of mainnet.
-//! 3. From there on only the chain's rules apply: a falling price or burned incentive lowers the share.
+//! 3. From there on only the chain's rules apply: a falling price lowers the share, for example.
 //!
 //! The figures are those of mainnet at block 8,791,253, on 7 August 2026, from the file
 //! `registry/native/finney-subnets.json` of JSONbored/metagraphed. Medians are over the 75 subnets that got TAO.

@@ -1,4 +1,4 @@
-//! Forks a network of runtime 495 with real processes, opens the fork with a network file, and compares it.
+//! Forks networks of runtimes 495 and 608 with real processes, opens the fork with a network file, and compares it.
 
 use crate::support::home::{Home, number, text};
 use serde_json::Value;
@@ -102,6 +102,38 @@ fn a_fork_of_runtime_495_pays_the_same_next_epoch_as_its_source_and_as_its_compa
         let said = String::from_utf8_lossy(&refused.stderr).split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(!refused.status.success() && said.contains("cut short"), "{said}");
     }
+}
+
+#[test]
+fn a_fork_of_runtime_608_shares_and_taxes_like_its_source() {
+    let home = Home::new();
+    let settings = "flow_price_maturity_lambda = 1.0, flow_price_liquidity_k = \"1000 TAO\", pool_liquidity_tax_bps = 5000";
+    let file = SOURCE.replace("495", "608").replace("emission_bar_rank = 1", settings);
+    let source = home.up(&["--setup", &write(&home, "source.toml", &file), "--bare", "--blocks", "instant"]);
+    on(&home, &source, "stake add -u 1 --amount 100 -H //small//hot -k //Alice");
+    on(&home, &source, "dev mine 5");
+
+    // The chain has sold no root dividends yet, so the tax must explain all that is missing from the pool.
+    let drift = on(&home, &source, "explain price -u 1");
+    assert!(number(&drift, "taxed") > 0 && drift["root_dividends"] == 0, "{drift}");
+
+    let output = home.taonet(&["fork", text(&source["nodes"][0], "substrate"), "--netuid", "1"]);
+    let genesis = String::from_utf8(output.stdout).expect("text");
+    assert!(genesis.contains("burned_tao") && genesis.contains("immature_purchases"), "{genesis}");
+    let fork =
+        home.up(&["--fork", &write(&home, "fork.toml", &genesis), "--nodes", "1", "--blocks", "manual"]);
+
+    let [original, copied] = [&source, &fork].map(|network| {
+        on(&home, network, "dev mine 1");
+        let emission = on(&home, network, "explain emission");
+        let subnet = &emission["subnets"][0];
+        (
+            number(subnet, "tao_in"),
+            number(subnet, "spent"),
+            number(&on(&home, network, "explain halving"), "issuance"),
+        )
+    });
+    assert_eq!(copied, original);
 }
 
 #[test]
