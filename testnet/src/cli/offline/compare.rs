@@ -36,7 +36,7 @@ pub(crate) struct Compare {
     /// A scenario (its file, or the name of a bundled one), a file from `taonet fork`, or a node's URL with --netuid
     what: String,
     /// Two runtimes to compare, such as 425,495. If you pass only one, it is compared with the runtime of the
-    /// scenario or fork; with --set, both runs use it [default without --set: the two newest runtimes]
+    /// scenario or fork; with --set, both runs use it [default without --set: 425,495]
     #[arg(long, value_name = "N[,N]", value_delimiter = ',', value_parser = Runtime::parse)]
     runtime: Vec<&'static Runtime>,
     /// Change a parameter in the second run, such as kappa=60%, or tour.kappa=60% for one subnet; repeatable
