@@ -41,6 +41,8 @@ pub(crate) fn fast_chain() -> MemoryChain {
 }
 
 fn fast_chain_under(runtime: &Runtime, revision: Revision) -> MemoryChain {
+    // Runtime 608 exists only under the revisions that know it.
+    let revision = if runtime.number >= 608 { Revision::LATEST } else { revision };
     let options = DevOptions { tempo: 5, ..DevOptions::default() };
     let mut genesis = dev_genesis_with(options).with_runtime(runtime).with_revision(revision);
     let set = |(name, value): (&str, u64)| (name.to_owned(), ParamText::from(value));
