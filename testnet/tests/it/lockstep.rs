@@ -4,7 +4,7 @@ use crate::support::root;
 use serde::Deserialize;
 use std::{collections::BTreeMap, fs};
 use taonet_chain::{
-    Event, Extrinsic, Keypair, Outcome, Sr25519Keypair, Transaction, WalletKey, admit,
+    Event, Extrinsic, Genesis, Keypair, Outcome, Sr25519Keypair, Transaction, WalletKey, admit,
     extrinsic::{
         Edition, TRANSACTION_VERSION, blake2_256,
         codec::{Compact, Encode},
@@ -14,7 +14,6 @@ use taonet_chain::{
 };
 use taonet_node::substrate::{BlockState, Runtime};
 use taonet_runtime::Subtensor;
-use taonet_simulator::scenario::read_setup;
 
 /// The limit for all runs together.
 const MAX_BYTES: usize = 1_000_000;
@@ -25,7 +24,7 @@ const ALICE: &str = "alice";
 /// `vectors/lockstep/README.md` explains the fields.
 #[derive(Deserialize)]
 struct Run {
-    network: String,
+    genesis: String,
     settings: String,
     words: BTreeMap<String, String>,
     defaults: BTreeMap<String, String>,
@@ -165,8 +164,8 @@ impl Run {
     }
 
     fn replay(self, name: &str) {
-        let setup = read_setup(&self.network).expect("a network file");
-        let mut chain = MemoryChain::new(&setup.genesis().expect("a genesis")).expect("a chain");
+        let genesis = Genesis::from_toml(&self.genesis).expect("a genesis");
+        let mut chain = MemoryChain::new(&genesis).expect("a chain");
         let settings = RecordedCall {
             about: "the settings".into(),
             signer: ALICE.into(),

@@ -31,11 +31,11 @@ export class Recording {
 
   /**
    * @param {Schema} schema of the real runtime
-   * @param {{ network: string, settings: Call }} start taonet's network file, and the call of its first block
+   * @param {{ genesis: string, settings: Call }} start taonet's genesis file, and the call of its first block
    */
-  constructor(schema, { network, settings }) {
+  constructor(schema, { genesis, settings }) {
     this.#schema = schema;
-    this.#start = { network, settings: schema.encodeCall(settings).toHex() };
+    this.#start = { genesis, settings: schema.encodeCall(settings).toHex() };
   }
 
   /**
