@@ -375,7 +375,7 @@ fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha)
 }
 
 /// Sells a nomination that is below the minimum. It stays if it is locked, or if the sale fails.
-fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Position) -> Option<Event> {
+fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Position) -> Vec<Event> {
     let Position { coldkey, hotkey, netuid } = position;
     let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
     let minimum = params::network(state).min_nomination();
@@ -383,12 +383,12 @@ fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Posit
     // The minimum is in TAO, so it is converted to alpha at the pool's price.
     let is_small = stake.units() < U64F64::from_int(minimum).div(pool.price()).to_u64();
     if stake.is_zero() || !is_small {
-        return None;
+        return Vec::new();
     }
 
     // The stakes of the hotkey's owner and of a basket's escrow account are not nominations.
     if stakes::owner(state, &hotkey) == Some(coldkey) || baskets::is_escrow(state, &coldkey) {
-        return None;
+        return Vec::new();
     }
 
     let sell = |state: &mut Overlay<'_>| {
@@ -398,12 +398,17 @@ fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Posit
     if old_rules::pools::forces_small_sales(state) {
         let removed = sell(state).ok();
         locks::reduce(state, netuid, &coldkey, stake, block.number);
-        return removed;
+        return Vec::from_iter(removed);
     }
 
-    collateral::check_free(state, &position, stake).ok()?;
-    locks::check_available(state, netuid, &coldkey, stake, block.number).ok()?;
-    state.attempt(sell).ok()
+    let settle_and_sell = |state: &mut Overlay<'_>| -> CallResult {
+        collateral::check_free(state, &position, stake)?;
+        locks::check_available(state, netuid, &coldkey, stake, block.number)?;
+        // The dividends that wait for the hotkey's basket were earned with this stake too.
+        let settled = if netuid == ROOT { baskets::settle(state, &hotkey) } else { None };
+        Ok(settled.into_iter().chain([sell(state)?]).collect())
+    };
+    state.attempt(settle_and_sell).unwrap_or_default()
 }
 
 /// Sells all nominations below the minimum, in the order of subtensor's storage. This runs when the minimum is raised.

@@ -135,7 +135,7 @@ pub(super) fn preview(
     let plan = baskets::preview(state, &hotkey, coldkey)?;
     let count = |rows: usize| u32::try_from(rows).unwrap_or(u32::MAX);
 
-    Some(BasketClaimPreview {
+    let mut preview = BasketClaimPreview {
         hotkey,
         owed_shares: plan.shares,
         accrued_tao: plan.payout.saturating_add(plan.forfeited).units(),
@@ -146,7 +146,27 @@ pub(super) fn preview(
         dust_rows: count(plan.dust.len()),
         swept: count(plan.cashed),
         flushed_credits: count(baskets::waiting(state, &hotkey).len()),
-    })
+    };
+    if crate::old_rules::apply(state) {
+        return Some(preview);
+    }
+
+    preview.accrued_tao = plan.accrued.units();
+    preview.flushed_credits = 0;
+
+    // A claim that would pay less than the threshold sells nothing, and so forfeits nothing.
+    if plan.payout.is_zero() {
+        preview.rows_to_sell = 0;
+    } else if plan.payout < baskets::threshold(state) {
+        preview = BasketClaimPreview {
+            redeemable_tao: 0,
+            forfeited_tao_est: 0,
+            rows_to_sell: 0,
+            dust_rows: 0,
+            ..preview
+        };
+    }
+    Some(preview)
 }
 
 pub(super) fn previews(state: &dyn StateRead, coldkey: &AccountId) -> Vec<BasketClaimPreview> {

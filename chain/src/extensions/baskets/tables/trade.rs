@@ -67,6 +67,8 @@ pub struct Plan {
     pub dust: Vec<Holding>,
     /// The TAO that it expects from the sales. Below the threshold, nothing is sold.
     pub payout: Tao,
+    /// The value of the coldkey's part of all holdings.
+    pub accrued: Tao,
     /// The value of the coldkey's part of the dust.
     pub forfeited: Tao,
     /// How many holdings it has sold for cash (rule 1).
@@ -107,6 +109,7 @@ fn prepare(
     }
 
     // Dust is not worth a trade, so it stays in the basket. Cash is never dust, and the last holder skips nothing.
+    let accrued = basket.part(value(&all), shares);
     let tiny = DUST_HOLDING.min(Tao::new(value(&all).units() / 1_000));
     let (dust, sold): (Vec<Holding>, Vec<Holding>) = all.into_iter().partition(|held| {
         let part = basket.part(held.value, shares);
@@ -119,6 +122,7 @@ fn prepare(
     Some(Plan {
         shares,
         payout: basket.part(value(&sold), shares),
+        accrued,
         forfeited,
         sold,
         dust,
