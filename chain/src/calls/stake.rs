@@ -266,9 +266,18 @@ pub(super) fn unstake_all_alpha(
     let (tao, mut events) = sell_all(state, block, coldkey, hotkey, netuids, min_received)?;
 
     let position = Position { coldkey: *coldkey, hotkey: *hotkey, netuid: ROOT };
+    events.extend(settle_basket(state, &position));
     let (_, added) = pools::stake_into_subnet(state, block, position, tao, Terms::up_to(DEFAULT_BUY_LIMIT))?;
     events.push(added);
     Ok(events)
+}
+
+/// Settles the waiting dividends of a hotkey whose root stake is about to change. They belong to its present stakers.
+pub(super) fn settle_basket(state: &mut Overlay<'_>, position: &Position) -> Option<Event> {
+    if position.netuid != ROOT || old_rules::emission::settles_before_sales(state) {
+        return None;
+    }
+    baskets::settle(state, &position.hotkey)
 }
 
 /// How many stakes `unstake_all` and `unstake_all_alpha` try to sell; `None` for all.
@@ -306,6 +315,7 @@ fn sell_all(
             continue;
         }
 
+        events.extend(settle_basket(state, &position));
         let terms = Terms::up_to(DEFAULT_SELL_LIMIT);
         let (tao, removed) = pools::unstake_from_subnet(state, block, position, stake, terms)?;
         proceeds = proceeds.saturating_add(tao);
@@ -404,8 +414,7 @@ fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Posit
     let settle_and_sell = |state: &mut Overlay<'_>| -> CallResult {
         collateral::check_free(state, &position, stake)?;
         locks::check_available(state, netuid, &coldkey, stake, block.number)?;
-        // The dividends that wait for the hotkey's basket were earned with this stake too.
-        let settled = if netuid == ROOT { baskets::settle(state, &hotkey) } else { None };
+        let settled = settle_basket(state, &position);
         Ok(settled.into_iter().chain([sell(state)?]).collect())
     };
     state.attempt(settle_and_sell).unwrap_or_default()

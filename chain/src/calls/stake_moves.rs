@@ -22,7 +22,7 @@
 
 use super::{
     prelude::*,
-    stake::{become_delegate, check_not_bound, market, min_stake},
+    stake::{become_delegate, check_not_bound, market, min_stake, settle_basket},
 };
 use crate::{
     call::stake_flow::{Kind, Limit, MoveKind, StakeFlow},
@@ -259,6 +259,7 @@ fn across_subnets(
     let mut events = vec![removed];
     if tao >= request.minimum(state) {
         become_delegate(state, &to);
+        events.extend(settle_basket(state, &to));
         let purchase = Terms { limit: DEFAULT_BUY_LIMIT, with_fee: is_from_root };
         let (alpha, added) = pools::stake_into_subnet(state, block, to, tao, purchase)?;
         bought = alpha;

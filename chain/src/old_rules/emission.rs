@@ -19,6 +19,8 @@ flags! {
     keeps_basket_fees before ExactBaskets;
     /// A dissolution sells the baskets' holdings in the order of their first stakes, and settles no basket.
     dissolves_unsettled_baskets before ExactBaskets;
+    /// A call that sells alpha and can change root stake settles the basket before anything else.
+    settles_before_sales before ExactBaskets;
 }
 
 /// What a split recycles of a block's alpha, if each part is rounded down.

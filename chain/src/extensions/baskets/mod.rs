@@ -130,6 +130,16 @@ pub(crate) fn prepare(state: &mut Overlay<'_>, origin: &AccountId, call: &Call) 
     );
     ensure(!is_gone, CallError::ReplacedByBaskets)?;
 
+    // A sale changes what the dividends are worth, so such a call settles them itself, when it comes to root.
+    let sells_alpha = call.stake_flow().is_some_and(|flow| match flow {
+        StakeFlow { kind: Kind::SellAll, .. } => true,
+        StakeFlow { to: Some((_, ROOT)), .. } => flow.changes_subnet(),
+        _ => false,
+    });
+    if sells_alpha && !old_rules::emission::settles_before_sales(state) {
+        return Ok(Vec::new());
+    }
+
     Ok(changed_on_root(call).filter_map(|hotkey| baskets::settle(state, hotkey)).collect())
 }
 

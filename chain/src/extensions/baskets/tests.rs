@@ -532,3 +532,23 @@ fn from_runtime_608_on_a_claim_leaves_alpha_that_sells_for_nothing() {
     assert!(net.held(&val()).contains(&(2, 1)));
     assert_eq!(burned::counted(&net.state, 2), Alpha::ZERO);
 }
+
+#[test]
+fn under_runtime_608_a_move_to_root_settles_the_basket_after_its_sale() {
+    let amount = Alpha::whole(100);
+    let swap = Call::SwapStake { hotkey: val(), origin_netuid: 1, destination_netuid: ROOT, amount };
+
+    for call in [swap, Call::UnstakeAllAlpha { hotkey: val(), min_received: Tao::ZERO }] {
+        let genesis = genesis_495().with_runtime(Runtime::NEWEST);
+        let mut net =
+            Bare { state: MemoryChain::new(&genesis).expect("the genesis builds").state, block: block(0) };
+        net.earn("//val-b", 1, Alpha::whole(10));
+
+        let events = net.must("//Ferdie", call);
+        std::assert_matches!(
+            events[..],
+            [Event::StakeRemoved { .. }, .., Event::BasketDeposited { .. }, Event::StakeAdded { .. }]
+                | [Event::StakeRemoved { .. }, Event::BasketDeposited { .. }, Event::StakeAdded { .. }, _]
+        );
+    }
+}
