@@ -138,7 +138,7 @@ calls! {
     1 transfer_keep_alive TransferKeepAlive { to: AccountId, amount: Tao } costs 100, by TRANSFER;
     /// Moves all TAO to another account. With `keep_alive`, the signer keeps the existential deposit.
     2 transfer_all TransferAll { to: AccountId, keep_alive: bool } costs 100, by TRANSFER;
-    /// Makes several calls. A call with an extra cost for stored entries (rule 3) fails inside a batch.
+    /// Makes several calls. A call with a large extra cost for stored entries (rule 3) fails inside a batch.
     3 batch Batch { calls: Vec<Inner>, mode: BatchMode } costs with_calls(100, calls), by BROAD;
     /// Does nothing, except that its bytes are recorded in the block.
     4 remark Remark { bytes: Vec<u8> } costs 100, by BROAD, Safe;

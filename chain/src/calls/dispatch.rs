@@ -12,7 +12,8 @@
 //! which is only the account.
 
 use super::{
-    count_entries, create, dissolve,
+    create, dissolve,
+    entries::fits_into_batch,
     governance::{self, Setter},
     keys, locking, owner,
     prelude::*,
@@ -484,14 +485,14 @@ fn set_balance(state: &mut Overlay<'_>, caller: Origin<'_>, who: &AccountId, amo
 }
 
 /// Makes one call of a batch. Some calls cost extra when they touch many state entries (see `entries.rs`). The fee of a
-/// batch does not include that extra cost, so such a call fails inside a batch.
+/// batch includes only a fixed amount for that, so a call with more entries fails.
 pub(crate) fn batch_item(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     caller: Origin<'_>,
     call: &Call,
 ) -> CallResult {
-    ensure(count_entries(state, block, caller.account, call, 0) == Ok(0), CallError::TooMuchForABlock)?;
+    ensure(fits_into_batch(state, block, caller.account, call), CallError::TooMuchForABlock)?;
     dispatch_as(state, block, caller, call)
 }
 

@@ -1,7 +1,7 @@
 //! The additional cost of calls that read or move long lists of state entries.
 //!
 //! Start at `count_entries`. `fees.rs` calls it for a transaction, and precompiles and governance proposals for their
-//! calls. A batch calls it with a limit of 0, to refuse any call with an extra cost. It only predicts the work, so the
+//! calls. A batch calls it for each of its calls, with `fits_into_batch`. It only predicts the work, so the
 //! counts must be kept in step with the code of each call. Extensions count in `restrictions::count_entries`.
 //!
 //! A call is counted only if `can_have_entries` is true of it, so a new kind of count needs its call listed there.
@@ -16,6 +16,8 @@
 //!    towards the block's cost limit.
 //! 3. A call is not executed if the cost of its entries exceeds the signer's funds or the block's cost limit. Counting
 //!    stops as soon as the cost is too high. The signer then pays one unit of cost for each entry that was counted.
+//! 4. The earlier calls of a batch can change the entries of the later ones. So a batch pays a fixed amount for each
+//!    call that can have many. A call fails there if its entries cost more than that amount and than the call itself.
 
 use super::{
     create::{self, NewNetuid},
@@ -44,6 +46,9 @@ const PER_DIVIDEND: u64 = 6;
 
 /// The cost of selling the dividends of a hotkey on a subnet.
 const PER_SALE: u64 = 60;
+
+/// What a batch pays for the entries of a call that can have many. It covers a claim from 128 holdings.
+const PREPAID: u64 = 20_000;
 
 /// Whether the entries of a call can use a large part of a block's cost limit.
 pub fn can_have_many_entries(call: &Call) -> bool {
@@ -81,7 +86,30 @@ pub fn can_have_entries(call: &Call) -> bool {
     let reads_stakes =
         call.stake_flow().is_some_and(|flow| flow.kind != Kind::Buy || matches!(flow.to, Some((_, ROOT))));
 
-    has_few || reads_stakes || call.delegated().is_some() || can_have_many_entries(call)
+    has_few || reads_stakes || call.delegated().is_some() || prepaid(call) > 0
+}
+
+/// What a batch pays for the entries of `call`, and of the calls inside it (rule 4).
+fn prepaid(call: &Call) -> u64 {
+    match call.inner_calls() {
+        Some(inner) if inner.run_now => {
+            inner.calls.iter().map(|one| prepaid(one.call())).fold(0, u64::saturating_add)
+        }
+        _ if can_have_many_entries(call) => PREPAID,
+        _ => 0,
+    }
+}
+
+/// Whether `origin` has few enough entries to make `call` inside a batch (rule 4).
+pub(super) fn fits_into_batch(
+    state: &dyn StateRead,
+    block: &BlockContext,
+    origin: &AccountId,
+    call: &Call,
+) -> bool {
+    let most =
+        if old_rules::keys::batches_have_no_entries(state) { 0 } else { prepaid(call).max(call.cost()) };
+    count_entries(state, block, origin, call, most).is_ok()
 }
 
 /// The cost of the entries that `call` moves or reads when `origin` makes it.
@@ -101,6 +129,11 @@ pub fn count_entries(
     }
     if !can_have_entries(call) {
         return Ok(0);
+    }
+
+    if let Call::Batch { .. } = call {
+        let cost = if old_rules::keys::batches_have_no_entries(state) { 0 } else { prepaid(call) };
+        return if cost <= most { Ok(cost) } else { Err(0) };
     }
 
     let now = block.number;

@@ -22,6 +22,8 @@ flags! {
     has_slow_children before PromptChildren;
     /// Root validators lend to a subnet whose owner hotkey is the burn account.
     lends_to_nobody before PromptChildren;
+    /// A call fails inside a batch if it has any entries that cost extra, and a batch pays for none.
+    batches_have_no_entries before BatchedEntries;
     /// A real account pays for its delegate even if the proxy refuses the call, and that delegate needs an account.
     /// The mempool does not look into a batch of free calls.
     has_first_proxies before RevisedProxies;

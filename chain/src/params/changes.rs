@@ -68,6 +68,7 @@ changes! {
     608 ImmediateColdkeySwaps "A coldkey swaps itself at once, without an announcement.";
     608 RevisedHotkeySwaps "A hotkey swap ends commits, keeps the later waits, and moves locks only with their stake.";
     608 ProtectedAccounts "An account of a pallet is no hotkey, and receives no stake.";
+    608 BatchedEntries "A claim or a swap of a hotkey can be inside a batch, unless it is very large.";
     608 RevisedProxies "Most proxies may carry the MEV shield, and only those of the type `Any` create pure accounts.";
 
     // What clients see.

@@ -172,8 +172,7 @@ fn run_call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts:
         return restrictions::check_call(state, context.block.number, origin, call).and(Err(error));
     }
 
-    // `batch_item` also refuses a call that would cost extra for its state entries, because a batch's fee lacks
-    // that cost.
+    // `batch_item` also refuses a call whose state entries would cost more than the batch has paid for.
     let make = if context.is_in_batch { batch_item } else { dispatch_as };
     make(state, context.block, origin, call).map_err(|error| as_substrate_error(state, origin, call, error))
 }

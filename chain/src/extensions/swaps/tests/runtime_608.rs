@@ -4,7 +4,7 @@ use super::{announce, hotkey};
 use crate::{
     ProxyType::{self, Any, Lending, NonTransfer, Staking, Validate},
     calls::{
-        payer,
+        count_entries, payer,
         tests::{properties::Bare, *},
     },
     ledger::{records, suspension},
@@ -252,6 +252,29 @@ fn a_hotkey_swap_ends_the_commitment_and_moves_locks_only_with_the_stake() {
         assert_eq!(stakes::auto_stake(state, &account("//Eve"), 1), Some(account(holder)));
         assert_eq!(violations(state), []);
     }
+}
+
+#[test]
+fn a_batch_pays_in_advance_for_a_hotkey_swap() {
+    let batch = in_batch(hotkey("//val-b", "//new", None));
+    let mut chain = network();
+    assert_eq!(count_entries(&chain.state, &chain.block, &account(OLD), &batch, u64::MAX), Ok(20_000));
+
+    // Each staker costs 30.
+    chain.limit([600, 700], TooMuchForABlock, |chain, stakers: u16| {
+        chain.change(|state| {
+            for number in 0..stakers {
+                let mut staker = AccountId([1; 32]);
+                staker.0[..2].copy_from_slice(&number.to_le_bytes());
+                stakes::increase(state, 1, &account("//val-b"), &staker, Alpha::new(1));
+            }
+        });
+        chain.call(OLD, &batch)
+    });
+
+    chain.state = chain_of_495().state;
+    assert_eq!(count_entries(&chain.state, &chain.block, &account(OLD), &batch, u64::MAX), Ok(0));
+    chain.fails(OLD, batch, TooMuchForABlock);
 }
 
 #[test]
