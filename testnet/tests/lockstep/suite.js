@@ -31,7 +31,8 @@ const PLANTS = [
 
 const VECTORS = join(import.meta.dirname, "../../../vectors/lockstep");
 const RECORDED_SEEDS = [1, 2, 3];
-const RECORDED_LENGTH = ["--blocks", "40", "--calls", "4"];
+// The vectors have no events and no runtime APIs.
+const RECORDED_OPTIONS = ["--blocks", "36", "--calls", "4", "--items", "^(storage|result) "];
 
 /** @param {string} range such as `0..20`, which ends before 20, or one number */
 function seedsOf(range) {
@@ -110,7 +111,7 @@ async function compare(seeds, run) {
 async function record(run) {
   const fileOf = (/** @type {number | string} */ seed) => join(VECTORS, `seed-${seed}.json`);
   const summaries = await compare(RECORDED_SEEDS, (seed) =>
-    run("--seed", seed, ...RECORDED_LENGTH, "--record", fileOf(seed)),
+    run("--seed", seed, ...RECORDED_OPTIONS, "--record", fileOf(seed)),
   );
   if (summaries.some(({ differing }) => differing)) return summaries;
 
