@@ -166,7 +166,7 @@ impl Endpoint {
         answer.await?
     }
 
-    /// The keys of `state_queryStorageAt` or `state_subscribeStorage`, unless they are too many for the runtime's nodes.
+    /// The keys of `state_queryStorageAt` or `state_subscribeStorage`, unless they are too many under this runtime.
     pub(super) fn limited_keys(&self, params: &Params<'_>) -> Answer<Vec<Vec<u8>>> {
         let keys = params.keys(0)?;
         if self.context.genesis.runtime().has_change(Change::LimitedQueries) {
