@@ -355,7 +355,9 @@ fn without_collateral(
     own: Alpha,
 ) -> Alpha {
     let held = collateral::settle(state, netuid, hotkey, payment, own);
-    pay_hotkey_owner(state, netuid, hotkey, held);
+    if let Some(owner) = stakes::owner(state, hotkey).filter(|_| !held.is_zero()) {
+        stake_reward(state, netuid, hotkey, &owner, held);
+    }
     own.saturating_sub(held)
 }
 

@@ -54,6 +54,11 @@ pub fn last_yuma_epoch(state: &dyn StateRead, netuid: u16) -> u64 {
     LAST_YUMA_EPOCH.get(state, &netuid).unwrap_or_else(last_epoch)
 }
 
+/// Whether a subnet has switched to Null since its last Yuma epoch.
+pub fn has_left_yuma(state: &dyn StateRead, netuid: u16) -> bool {
+    LAST_YUMA_EPOCH.contains(state, &netuid)
+}
+
 /// The target of a trim that needs more batches.
 pub fn trim_target(state: &dyn StateRead, netuid: u16) -> Option<u16> {
     TRIM_TARGETS.get(state, &netuid)

@@ -29,7 +29,10 @@ pub(super) fn last_yuma_epoch(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
     if !added_params::runtime(at.state).null_consensus {
         return None;
     }
-    Some(null::last_yuma_epoch(at.state, netuid)).filter(|block| *block > 0)
+
+    // A switch to Null before the first epoch records block 0.
+    let shows_zero = super::subnet_records::is_exact(at) && null::has_left_yuma(at.state, netuid);
+    Some(null::last_yuma_epoch(at.state, netuid)).filter(|block| *block > 0 || shows_zero)
 }
 
 /// Whether clients read that a subnet allows a proof of work. Under runtime 425, that is a setting of the network.

@@ -15,7 +15,8 @@ use taonet_chain::{
     params::{ParamId, changes::Change},
 };
 
-fn is_exact(at: &BlockState<'_>) -> bool {
+/// Whether the runtime has subtensor's own form of these records.
+pub(super) fn is_exact(at: &BlockState<'_>) -> bool {
     runtime(at.state).has_change(Change::SubnetRecords)
 }
 
