@@ -315,7 +315,7 @@ mod tests {
     fn a_changed_metadata_has_a_new_spec_version() {
         let help = "the metadata has changed: pin the new hash here, and follow \"Change the metadata\" in \
                     docs/contributing/recipes.md";
-        assert_eq!(hashes(&[Edition::Runtime608]), "fcaa9c16e4e6ed27 6bb1e4932b6e98a7", "{help}");
+        assert_eq!(hashes(&[Edition::Runtime608]), "f9df8780f245a97c 5d9eb4bef700070e", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }
