@@ -96,7 +96,9 @@ proptest! {
         let mut mechanisms = [case.ballots.clone()];
         let combined = mechanisms::epochs(&case.subnet, &mut mechanisms, None, case.block, case.emission);
         let total = Output { incentive: combined.incentive[0].clone(), ..combined.total };
-        prop_assert_eq!((total, mechanisms.concat()), case.run(epoch));
+        // The total has no exact incentives: they matter only within a mechanism.
+        let (alone, ballots) = case.run(epoch);
+        prop_assert_eq!((total, mechanisms.concat()), (Output { exact_incentive: Vec::new(), ..alone }, ballots));
     }
 
     #[test]
