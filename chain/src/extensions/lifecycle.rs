@@ -38,6 +38,11 @@ pub(crate) fn check_hotkey(
     ensure(!is_reserved, CallError::ColdkeySwapDestinationReserved)
 }
 
+/// Called when a hotkey gets a slot by a registration.
+pub(crate) fn register_neuron(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
+    super::records::forget_successor(state, netuid, hotkey);
+}
+
 /// Called when a hotkey is deregistered.
 pub(crate) fn forget_neuron(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     evm_keys::take(state, netuid, hotkey);

@@ -118,6 +118,7 @@ pub(super) fn append(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, b
     let uid = u16::try_from(all.len()).unwrap_or(u16::MAX);
     all.push(Neuron { hotkey: *hotkey, registered_at: block });
     put(state, netuid, &all, uid, hotkey);
+    lifecycle::register_neuron(state, netuid, hotkey);
     uid
 }
 
@@ -136,6 +137,7 @@ pub(super) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &A
         forget(state, netuid, &slot.hotkey);
         *slot = Neuron { hotkey: *hotkey, registered_at: block };
         put(state, netuid, &all, uid, hotkey);
+        lifecycle::register_neuron(state, netuid, hotkey);
     }
 }
 

@@ -115,6 +115,14 @@ pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, netuid: u16, old: &AccountId,
     extend_line(state, &HOTKEY_LINEAGE, |hotkey| (netuid, *hotkey), old, new);
 }
 
+/// Removes the successor of a swapped hotkey that has registered again.
+pub(crate) fn forget_successor(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
+    let lineage = hotkey_lineage(state, netuid, hotkey);
+    if lineage.successor.is_some() && !old_rules::keys::has_first_hotkey_swaps(state) {
+        HOTKEY_LINEAGE.put_or_remove(state, &(netuid, *hotkey), &Lineage { successor: None, ..lineage });
+    }
+}
+
 /// Records the swap of a coldkey.
 pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     extend_line(state, &COLDKEY_LINEAGE, |coldkey| *coldkey, old, new);

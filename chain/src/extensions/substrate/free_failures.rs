@@ -134,14 +134,13 @@ pub(crate) fn check_pool(
     check_call(state, now, signer, call)
 }
 
-/// Whether mainnet takes no fee for a call. Unlike here, that includes changes of a take, and batches of such calls.
+/// Whether mainnet takes no fee for a call. Unlike here, that includes a batch of free calls.
 fn is_free_on_mainnet(call: &Call) -> bool {
     match call {
         Call::Batch { calls, .. } => {
             !calls.is_empty() && calls.iter().all(|one| is_free_on_mainnet(one.call()))
         }
         Call::Proxy { call, .. } => is_free_on_mainnet(call.call()),
-        Call::IncreaseTake { .. } | Call::DecreaseTake { .. } => true,
         _ => call.is_free(),
     }
 }

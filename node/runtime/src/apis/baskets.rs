@@ -8,7 +8,11 @@
 
 use taonet_chain::{
     AccountId,
-    ledger::baskets::{self, Holding},
+    extrinsic::Edition,
+    ledger::{
+        baskets::{self, Holding},
+        stakes,
+    },
     state::StateRead,
 };
 use taonet_subnets::amount::Tao;
@@ -100,10 +104,10 @@ pub(super) fn position(
 
 /// The positions of a coldkey in all baskets.
 pub(super) fn portfolio(state: &dyn StateRead, coldkey: &AccountId) -> Vec<BasketPosition> {
-    baskets::hotkeys_of(state, coldkey)
-        .into_iter()
-        .filter_map(|hotkey| position(state, hotkey, coldkey))
-        .collect()
+    // Runtime 495 sorts the hotkeys.
+    let list =
+        if Edition::of(state) < Edition::Runtime608 { baskets::hotkeys_of } else { stakes::staking_hotkeys };
+    list(state, coldkey).into_iter().filter_map(|hotkey| position(state, hotkey, coldkey)).collect()
 }
 
 /// The hotkey, the shares and their value, for each basket in which a coldkey has shares.
