@@ -13,7 +13,8 @@ from websockets.sync.client import connect
 
 HEIGHT, U64 = 9_000_000, 2**64 - 1
 TABLE = (Path(__file__).parents[3] / "chain/src/params/table.rs").read_text()
-ROWS = re.findall(r'^    ([\d_]+) (\w+) \w+ = ([^"]*) as "([\w.]+)"', TABLE, re.MULTILINE)
+# A row with `since` has no item in the metadata of 425.
+ROWS = re.findall(r'^    ([\d_]+) (\w+) \w+ = ([^"]*) as "([\w.]+)"(?!\s+since)', TABLE, re.MULTILINE)
 OF_SUBNET = {name: item for number, name, row, item in ROWS if int(number) < 1_000 and "Constant" not in row}
 OF_NETWORK = {name: item for number, name, _, item in ROWS if int(number) > 1_000}
 AMOUNTS = """SubnetTAO SubnetAlphaIn SubnetAlphaOut SubnetLocked Burn SubnetMovingPrice MinerBurned Swap.SwapBalancer

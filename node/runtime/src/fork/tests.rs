@@ -2,11 +2,15 @@
 //! `testnet/tests/sdk/test_fork.py`.
 
 use super::{convert, source::Source};
-use crate::{ApiError, BlockState, metadata::metadata, storage};
+use crate::{
+    ApiError, BlockState,
+    metadata::{cached, metadata},
+    storage,
+};
 use taonet_chain::{
     AccountId, Body, Call, DevOptions, Genesis, Keypair, Transaction,
     call::Field,
-    extrinsic::{SPEC_VERSION, codec::Encode},
+    extrinsic::{Edition, SPEC_VERSION, codec::Encode},
     ledger::{
         accounts, added_params, baskets, collateral, epochs, identities, liquid, neurons, params, stakes,
         subnets,
@@ -324,7 +328,11 @@ fn a_false_value_is_refused_or_the_fork_runs_an_epoch() {
 
 #[test]
 fn a_fork_copies_every_parameter_that_has_a_storage_item() {
-    let mut source = source();
+    let mut older = source();
+    let edition = Edition::Runtime608;
+    let metadata = cached(14, 250, edition).expect("metadata");
+    let mut newest = Source::new(edition.spec_version(), &metadata).expect("the metadata can be read");
+
     for param in Param::all().filter(|param| param.storage_item().is_some() && param.min < param.max) {
         let runtime = Runtime::ALL.iter().find(|runtime| runtime.has(param.id)).expect("a runtime has it");
         let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(runtime);
@@ -332,9 +340,9 @@ fn a_fork_copies_every_parameter_that_has_a_storage_item() {
         let netuid = (param.scope != Scope::Network).then_some(NETUID);
         let params = if netuid.is_some() { &mut genesis.subnets[0].params } else { &mut genesis.params };
         params.insert(param.name.to_owned(), value.into());
+        let source = if runtime.number < 608 { &mut older } else { &mut newest };
         source.values.clear();
-        let fork =
-            read(&MemoryChain::new(&genesis).expect(param.name), &mut source, NETUID).expect(param.name);
+        let fork = read(&MemoryChain::new(&genesis).expect(param.name), source, NETUID).expect(param.name);
         let state = MemoryChain::new(&fork).expect(param.name).state;
         assert_eq!(added_params::value(&state, netuid, param.id), Some(value), "{param}");
     }
