@@ -101,8 +101,8 @@ pub(crate) fn signed(chain: &MemoryChain, signer: &str, call: Call) -> Transacti
     Transaction::sign(&key(signer), body(chain, signer, call))
 }
 
-/// The next transaction of a signer, as an extrinsic that never expires. `call` is in subtensor's encoding. A network of
-/// runtime 608 takes only its own `spec_version`, so there that one counts.
+/// The next transaction of a signer, as an extrinsic that never expires. `call` is in subtensor's encoding. A network
+/// of runtime 608 takes only its own `spec_version`, so there that one counts.
 pub(crate) fn extrinsic(chain: &MemoryChain, signer: &str, spec_version: u32, call: &[u8]) -> Transaction {
     let key = key(signer);
     let genesis = chain.genesis();

@@ -256,7 +256,8 @@ pub fn divide_pot(pot: Tao, claims: &[u64]) -> Vec<Tao> {
     divide_part_of_pot(pot, claims, 0)
 }
 
-/// Like [`divide_pot`], beside a claim that is not paid. The parts add up to the claims' share of the pot, rounded down.
+/// Like [`divide_pot`], beside a claim that is not paid. The parts add up to the claims' share of the pot, rounded
+/// down.
 pub fn divide_part_of_pot(pot: Tao, claims: &[u64], unpaid: u64) -> Vec<Tao> {
     let total: u128 = claims.iter().chain([&unpaid]).map(|&claim| u128::from(claim)).sum();
     if total == 0 {

@@ -9,16 +9,17 @@
 //! 6. The denominator changes first, and the share follows what it has really gained or lost. So the shares never add
 //!    up to more than `D`. A withdrawal leaves no share that is worth nothing, and the last one closes the pool.
 //!
-//! [`SharePool::credit`] and [`SharePool::debit`] follow these rules. The runtimes 425 and 495 use `deposit`, `withdraw`
-//! and `leave`, which lack rule 6. That has two consequences:
+//! [`SharePool::credit`] and [`SharePool::debit`] follow these rules. The runtimes 425 and 495 use `deposit`,
+//! `withdraw` and `leave`, which lack rule 6. That has two consequences:
 //! - If `D > 0` but `V = 0`, a deposit gets no share. Callers must check [`SharePool::accepts`] first.
 //! - The denominator is larger than a single share but also has only 21 digits, so it is rounded more coarsely. It can
 //!   therefore drift away from the sum of the shares. After nearly all stake has left a large pool, the total value of
 //!   the remaining shares can differ from `V` by a few units ([`SharePool::rounding`]).
 //!
-//! For those runtimes, two safeguards keep rounding errors from creating alpha. If the shares of a nearly empty pool are worth slightly more than `V`, each dividend multiplies the excess.
-//! The first safeguard caps the value of a share at `V`. The second safeguard tracks the precise sum of all shares. If
-//! the excess grows beyond [`EXCESS_TOLERANCE`], that sum replaces the denominator.
+//! For those runtimes, two safeguards keep rounding errors from creating alpha. If the shares of a nearly empty pool
+//! are worth slightly more than `V`, each dividend multiplies the excess. The first safeguard caps the value of a share
+//! at `V`. The second safeguard tracks the precise sum of all shares. If the excess grows beyond [`EXCESS_TOLERANCE`],
+//! that sum replaces the denominator.
 //!
 //! The ledger (`chain/src/ledger/stakes.rs`) stores one `SharePool` for each subnet and hotkey, and each staker's share
 //! in a table of its own. So methods take a staker's current share and return the new one, which the caller must store.
@@ -107,8 +108,8 @@ impl SharePool {
         self.denominator.is_zero() || !self.shares_for(amount).is_zero()
     }
 
-    /// Whether no share in the pool is worth anything. The caller must then delete the shares, and [`close`](Self::close)
-    /// it.
+    /// Whether no share in the pool is worth anything. The caller must then delete the shares, and
+    /// [`close`](Self::close) it.
     pub const fn is_spent(&self) -> bool {
         self.value.is_zero() || self.denominator.is_zero()
     }

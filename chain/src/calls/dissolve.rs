@@ -276,6 +276,9 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     maturity::forget_subnet(state, netuid);
     pool_tax::forget_subnet(state, netuid);
     params::forget_subnet(state, netuid);
+    if old_rules::subnets_495::frees_netuid_at_once(state) {
+        params::forget_owner_clocks(state, netuid);
+    }
     added_params::forget_subnet(state, netuid);
     lifecycle::forget_subnet(state, netuid);
     let had_identity = identities::forget_subnet(state, netuid);

@@ -27,11 +27,12 @@ use super::{
     prelude::*,
 };
 use crate::{
+    extensions::lifecycle,
     ledger::{
         governance::HOLDERS,
         identities::SubnetIdentity,
         params::{OWNER_HOTKEY, SPLIT, TRIGGER, TRIM, set_owner_clock},
-        records, registration,
+        registration,
     },
     params::{ParamId, Rate, Setting},
 };
@@ -286,7 +287,7 @@ pub(crate) fn keep_only(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) -> V
         if let Event::NeuronRemoved { hotkey, .. } = event
             && !old_rules::subnets_495::has_fewer_records(state)
         {
-            records::forget_alpha_dividends(state, netuid, hotkey);
+            lifecycle::forget_dividends(state, netuid, hotkey);
         }
     }
 

@@ -16,11 +16,10 @@
 use super::prelude::*;
 use crate::{
     call::{AxonInfo, MAX_CERTIFICATE_BYTES, PrometheusInfo},
-    extensions::drand::Ciphertext,
+    extensions::{drand::Ciphertext, lifecycle},
     ledger::{
         identities::{Commitment, Field, MAX_FIELD_BYTES, MAX_FIELDS, MIN_COUNTED_BYTES, Space},
         neurons::{Axon, Certificate, Prometheus},
-        null::is_null,
         timelocks::MAX_TIMELOCKED_FIELD_BYTES,
     },
 };
@@ -146,7 +145,8 @@ pub(super) fn set_commitment(
     identities::publish(state, netuid, origin, &commitment, Space { epoch, used });
     if fields.contains(&Field::ResetBonds)
         && params::subnet(state, netuid).bonds_reset_enabled
-        && (old_rules::subnets_495::resets_bonds_under_null(state) || !is_null(state, netuid))
+        && (old_rules::subnets_495::resets_bonds_under_null(state)
+            || !lifecycle::has_null_consensus(state, netuid))
     {
         epochs::forget_bonds_to(state, netuid, uid);
     }

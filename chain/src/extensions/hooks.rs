@@ -32,7 +32,7 @@ use crate::{
     ledger::{
         accounts,
         added_params::{has_rule, runtime},
-        baskets, blocks, burned, collateral, null,
+        baskets, blocks, burned, collateral,
         params::Settings,
         pools::Position,
         records, stakes,
@@ -283,11 +283,6 @@ pub(crate) fn has_right_mark(state: &dyn StateRead, header: &Header) -> bool {
 /// Runs after the epoch of a subnet has stored its results, and before it pays. It updates the voting power.
 pub(crate) fn end_epoch(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Option<Event> {
     voting_power::update(state, netuid, now)
-}
-
-/// Whether a subnet's epochs use Null consensus.
-pub(crate) fn has_null_consensus(state: &dyn StateRead, netuid: u16) -> bool {
-    null::is_null(state, netuid)
 }
 
 /// Counts alpha that the block step has burned.

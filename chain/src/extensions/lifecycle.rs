@@ -18,6 +18,8 @@ use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
     event::Event,
+    ledger::{accounts, stakes},
+    old_rules,
     state::{Overlay, StateRead},
 };
 use taonet_subnets::amount::Alpha;
@@ -26,15 +28,21 @@ use taonet_subnets::amount::Alpha;
 /// inherits them.
 pub(crate) const INHERITED_TABLES: [u8; 1] = [CHANNELS_PREFIX];
 
-/// Checks that `hotkey` has not agreed to replace a coldkey. Otherwise a stranger could block that swap by owning it.
+/// Checks that `coldkey` may use `hotkey` as a hotkey. It must be no account of the system. Nor may it have agreed to
+/// replace a coldkey, or a stranger could block that swap by owning it.
 pub(crate) fn check_hotkey(
     state: &dyn StateRead,
     coldkey: &AccountId,
     hotkey: &AccountId,
 ) -> Result<(), CallError> {
+    if old_rules::keys::ignores_pallet_accounts(state) {
+        return ensure(!accounts::is_subnet_account(hotkey), CallError::CannotUseSystemAccount);
+    }
+    ensure(!accounts::is_system_account(hotkey), CallError::CannotUseSystemAccount)?;
+
     let is_reserved = swaps::allowed_source(state, hotkey).is_some()
         && coldkey != hotkey
-        && crate::ledger::stakes::owner(state, hotkey).is_none();
+        && stakes::owner(state, hotkey).is_none();
     ensure(!is_reserved, CallError::ColdkeySwapDestinationReserved)
 }
 
@@ -43,9 +51,19 @@ pub(crate) fn register_neuron(state: &mut Overlay<'_>, netuid: u16, hotkey: &Acc
     super::records::forget_successor(state, netuid, hotkey);
 }
 
+/// Whether a subnet's epochs use Null consensus.
+pub(crate) fn has_null_consensus(state: &dyn StateRead, netuid: u16) -> bool {
+    null::is_null(state, netuid)
+}
+
 /// Called when a hotkey is deregistered.
 pub(crate) fn forget_neuron(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     evm_keys::take(state, netuid, hotkey);
+}
+
+/// Called when a trim removes a neuron, to forget what its stakers got in the last epoch.
+pub(crate) fn forget_dividends(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
+    super::records::forget_alpha_dividends(state, netuid, hotkey);
 }
 
 /// Called when a new hotkey takes the place of an old one on a subnet.

@@ -96,8 +96,9 @@ pub(crate) fn stored_split(values: &AddedSubnetParams) -> Split {
 
 /// How the epoch that distributes `pending` rounds the neurons' rewards (emission.md section 8.1).
 ///
-/// Under runtime 495, the default split rounds each reward down, and any other pays each part exactly. `pending` has built up over a whole tempo, in which the split may have changed. So both the present split and the
-/// amounts themselves must give miners half. Old revisions always pay exactly.
+/// Under runtime 495, the default split rounds each reward down, and any other pays each part exactly. `pending` has
+/// built up over a whole tempo, in which the split may have changed. So both the present split and the amounts
+/// themselves must give miners half. Old revisions always pay exactly.
 pub fn rounding(state: &dyn StateRead, netuid: u16, pending: &Pending) -> Rounding {
     if !old_rules::emission::splits_stored_emission(state) {
         return Rounding::MinersExact;

@@ -1,7 +1,8 @@
 //! The invariants of the state, which hold after every block (economics.md section 5).
 //!
 //! Rules:
-//! 1. All TAO that has been issued is in accounts, free or reserved, or was burned. The total never exceeds the supply cap.
+//! 1. All TAO that has been issued is in accounts, free or reserved, or was burned. The total never exceeds the supply
+//!    cap.
 //! 2. Every subnet's account holds at least the TAO of its pool and its reservoir. On root, one alpha is one TAO.
 //! 3. A subnet's `alpha_out` is the alpha outside its pool. It covers all alpha that the subnet owes:
 //!    `alpha_out >= staked + pending + unclaimed + protocol_alpha + burned`. There is one exception. If `ck_burn` is

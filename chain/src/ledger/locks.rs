@@ -435,8 +435,8 @@ pub(crate) fn transfer(
     Ok(())
 }
 
-/// Under older runtimes, if the old coldkey of a swap has locked alpha, checks that the new coldkey accepts locked alpha
-/// or has no hotkeys.
+/// Under older runtimes, if the old coldkey of a swap has locked alpha, checks that the new coldkey accepts locked
+/// alpha or has no hotkeys.
 pub(crate) fn check_swap(
     state: &dyn StateRead,
     old: &AccountId,

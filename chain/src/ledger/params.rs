@@ -9,7 +9,6 @@
 use crate::{
     crypto::Hash,
     extensions::evm::ethereum::GAS_PER_COST,
-    old_rules,
     params::{
         NetworkParams, ParamId, SubnetParams,
         revisions::{Correction, Revision},
@@ -211,10 +210,12 @@ pub(crate) fn set_owner_clock(state: &mut Overlay<'_>, netuid: u16, clock: Param
 /// Removes the parameters of a dissolved subnet, and some records of its owner's last changes.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     SUBNET_PARAMS.remove(state, &netuid);
-    if old_rules::subnets_495::frees_netuid_at_once(state) {
-        return OWNER_CLOCKS.clear(state, &netuid);
-    }
     for clock in CLOCKS_OF_ONE_SUBNET {
         OWNER_CLOCKS.remove(state, &(netuid, clock.0));
     }
+}
+
+/// Removes all records of the last changes of a subnet's owner.
+pub(crate) fn forget_owner_clocks(state: &mut Overlay<'_>, netuid: u16) {
+    OWNER_CLOCKS.clear(state, &netuid);
 }

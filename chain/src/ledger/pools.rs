@@ -201,9 +201,9 @@ pub(crate) fn stake_into_subnet(
     Ok((alpha_out, Event::StakeAdded { coldkey, hotkey, tao_in, alpha_out, netuid, fee }))
 }
 
-/// Before runtime 608: how much of `amount` the pool accepts. An unused remainder below the existential deposit is treated as a
-/// rounding error, and is included in the result (matches subtensor). Fails if the trade would take all alpha out of
-/// the pool: the price would then be 0, and limit prices would stop working.
+/// Before runtime 608: how much of `amount` the pool accepts. An unused remainder below the existential deposit is
+/// treated as a rounding error, and is included in the result (matches subtensor). Fails if the trade would take all
+/// alpha out of the pool: the price would then be 0, and limit prices would stop working.
 fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Result<Tao, CallError> {
     let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
     let pricing = pricing_with_fee(state, terms.fee_rate(state, netuid));

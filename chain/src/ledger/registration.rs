@@ -15,7 +15,7 @@
 //! payment. Slots change through `append`, `replace` and `keep`, which update the list in `neurons.rs` together with
 //! the data that `epochs.rs` stores by UID.
 
-use super::{accounts, blocks, epochs, neurons, params, stakes, subnets, subnets::Registrations};
+use super::{blocks, epochs, neurons, params, stakes, subnets, subnets::Registrations};
 use crate::{
     crypto::{AccountId, Hash},
     error::{CallError, ensure},
@@ -53,20 +53,6 @@ pub(crate) fn burn_rule(params: &SubnetParams) -> BurnRule {
         min: Tao::new(params.min_burn),
         max: Tao::new(params.max_burn),
     }
-}
-
-/// Checks that `coldkey` may use `hotkey` as a hotkey. It must be no account of the system.
-pub(crate) fn check_hotkey(
-    state: &dyn StateRead,
-    coldkey: &AccountId,
-    hotkey: &AccountId,
-) -> Result<(), CallError> {
-    if crate::old_rules::keys::ignores_pallet_accounts(state) {
-        return ensure(!accounts::is_subnet_account(hotkey), CallError::CannotUseSystemAccount);
-    }
-
-    ensure(!accounts::is_system_account(hotkey), CallError::CannotUseSystemAccount)?;
-    crate::extensions::lifecycle::check_hotkey(state, coldkey, hotkey)
 }
 
 /// Checks that another registration is allowed in this block and in this interval. An interval allows three times its

@@ -15,6 +15,8 @@ flags! {
     rounds_shares_apart before ExactShares;
     /// A basket burns the alpha that a pool does not buy.
     burns_unsold_holdings before ExactBaskets;
+    /// A holding that is sold for cash counts as claimed.
+    counts_cashed_holdings before ExactBaskets;
     /// The fee of a basket's purchase stays in the subnet's account, and counts as the protocol's flow.
     keeps_basket_fees before ExactBaskets;
     /// A dissolution sells the baskets' holdings in the order of their first stakes, and settles no basket.

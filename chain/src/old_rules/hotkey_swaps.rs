@@ -5,11 +5,10 @@ use super::{Correction, keys::has_first_hotkey_swaps, lacks};
 use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
+    extensions::lifecycle::check_hotkey,
     ledger::{
         accounts, added_params, authorities, baskets, children, claims, collateral, commits, epochs,
-        identities, locks, neurons, params,
-        registration::check_hotkey,
-        stakes,
+        identities, locks, neurons, params, stakes,
         subnets::{self, ROOT, Subnet},
         swaps, voting_power,
     },

@@ -15,7 +15,8 @@ flags! {
     recycles_all_tao before BurnedTao;
     /// A trade rounds in the trader's favor.
     rounds_for_traders before ExactTrades;
-    /// A purchase leaves a remainder below the existential deposit with the subnet, and all that it pays counts as staked.
+    /// A purchase leaves a remainder below the existential deposit with the subnet, and all that it pays counts as
+    /// staked.
     keeps_remainders before RefundedPurchases;
     /// A small nomination is removed even if it is locked or its sale fails, and the lock falls by as much. Several
     /// are sold in the order of their keys, not of their hashes.

@@ -4,7 +4,6 @@
 //! or `#[Before(608)]`. What a released runtime has never changes, because clients keep its metadata, and because the
 //! nodes of that release must be able to decode its blocks.
 
-use super::{ParamId, revisions::Correction};
 use crate::error::CallError;
 
 /// The runtimes that have something.
@@ -38,16 +37,6 @@ macro_rules! availability {
     ($bound:ident $runtime:literal) => {
         $crate::params::availability::Availability::$bound($runtime)
     };
-}
-
-impl ParamId {
-    /// The runtimes whose clients see the parameter's storage item and its event.
-    pub const fn availability(self) -> Availability {
-        match self.correction() {
-            Some(Correction::Runtime608) => Availability::Since(608),
-            _ => Availability::Always,
-        }
-    }
 }
 
 impl CallError {

@@ -62,7 +62,8 @@ changes! {
     608 NullCleanup "Null consensus ignores a reset of bonds, and its trim removes the weights without a permit.";
     608 ExactDissolution "A dissolution rounds and refunds as subtensor does, and its netuid inherits other things.";
     608 VotingPowerPerMechanism "Voting power counts a stake once for each mechanism.";
-    608 SubnetRecords "Creations, registrations, trims and changes of the consensus leave subtensor's events and records.";
+    608 SubnetRecords
+        "Creations, registrations, trims and changes of the consensus leave subtensor's events and records.";
 
     // Keys and proxies.
     608 ImmediateColdkeySwaps "A coldkey swaps itself at once, without an announcement.";

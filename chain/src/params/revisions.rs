@@ -10,6 +10,7 @@
 
 use super::{
     ParamId,
+    availability::Availability,
     runtimes::{Runtime, RuntimeRule},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -94,6 +95,14 @@ impl ParamId {
             | ParamId::pool_liquidity_tax_bps
             | ParamId::tao_removal_mode => Some(Correction::Runtime608),
             _ => None,
+        }
+    }
+
+    /// The runtimes whose clients see the parameter's storage item and its event.
+    pub const fn availability(self) -> Availability {
+        match self.correction() {
+            Some(Correction::Runtime608) => Availability::Since(608),
+            _ => Availability::Always,
         }
     }
 

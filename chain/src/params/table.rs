@@ -376,7 +376,7 @@ params! {
     1_053 payout_rule u8 = 0, 0..=(Payout::LAST) PayoutRule Network Root, Open Free, ValueNotInBounds
         "How dividends and dissolved subnets are paid out: exact (like subtensor) or fair (with its flaws fixed).";
     1_054 exact_lock_sums bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
-        "Whether lock totals are exact, as they always are under runtime 608. Inexact ones let attackers erase conviction.";
+        "Whether lock totals are exact, as they are under runtime 608. Inexact ones let attackers erase conviction.";
     1_060 era_length u64 = 7_200, 1..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         "The length of an era. The next era's authorities are chosen in the last block of each era.";
     1_061 max_authorities u16 = 64, 1..=128 Count Network Root, Open Free, ValueNotInBounds

@@ -22,7 +22,7 @@ use super::{Payment, StepEvent, StepObserver};
 use crate::{
     crypto::AccountId,
     event::Event,
-    extensions::hooks,
+    extensions::{hooks, lifecycle},
     ledger::{
         children::{self, Link},
         claims, collateral,
@@ -90,8 +90,8 @@ fn count_epoch(state: &mut Overlay<'_>, netuid: u16, block: u64) -> u64 {
     index
 }
 
-/// Converts the dividends into two payments for each validator and each parent: one for its alpha stake, and one for its
-/// root stake. Recycles the rest of the alpha.
+/// Converts the dividends into two payments for each validator and each parent: one for its alpha stake, and one for
+/// its root stake. Recycles the rest of the alpha.
 fn divide(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -368,8 +368,8 @@ fn pay_hotkey_owner(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, am
     }
 }
 
-/// Adds a reward to a coldkey's stake. Null consensus pays thousands of miners, so there a hotkey's only staker needs no
-/// new shares.
+/// Adds a reward to a coldkey's stake. Null consensus pays thousands of miners, so there a hotkey's only staker needs
+/// no new shares.
 fn stake_reward(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -383,7 +383,7 @@ fn stake_reward(
     };
 
     if !old_rules::dividends::always_buys_shares(state)
-        && hooks::has_null_consensus(state, netuid)
+        && lifecycle::has_null_consensus(state, netuid)
         && is_only_staker()
     {
         stakes::distribute(state, netuid, hotkey, amount);

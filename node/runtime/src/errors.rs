@@ -224,8 +224,8 @@ errors! {
 #[cfg(test)]
 mod tests {
     use super::{DispatchError, Edition, of_pallet, to_subtensor};
-    use crate::metadata::variants;
     use taonet_chain::CallError;
+    use taonet_chain::extrinsic::registry::variants;
 
     #[test]
     fn a_client_finds_the_name_of_every_error() {

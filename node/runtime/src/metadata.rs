@@ -36,11 +36,11 @@ use taonet_chain::{
     extrinsic::{
         Edition, calls,
         codec::Encode,
+        registry::{Types, variants},
         scale_info::{
             Field, IntoPortable, MetaType, Path, Type, TypeDef, TypeDefPrimitive, TypeDefVariant, TypeInfo,
             Variant, form::PortableForm, meta_type,
         },
-        types::Types,
     },
 };
 use taonet_node::substrate::BlockState;
@@ -227,14 +227,6 @@ fn pallet_enums(name: &'static str, inner: impl Fn(&Pallet) -> Option<MetaType>)
 
     let variants = TypeDefVariant::new(PALLETS.iter().filter_map(variant));
     Type::new(Path::new(name, "node_subtensor_runtime"), [], variants, Vec::new())
-}
-
-/// The variants of an enum type; none for other types.
-pub(super) fn variants(kind: Type) -> Vec<Variant> {
-    match kind.type_def {
-        TypeDef::Variant(all) => all.variants,
-        _ => Vec::new(),
-    }
 }
 
 /// Describes each pallet: its storage, calls, events, constants and errors.

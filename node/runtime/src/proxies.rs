@@ -1,12 +1,13 @@
 //! Proxies as the tools of subtensor read them: the storage of the pallet `Proxy`, and the filters.
 
-use crate::{BlockState, metadata::variants, storage::types::block_number};
+use crate::{BlockState, storage::types::block_number};
 use taonet_chain::{
     AccountId, Hash,
-    call::{ProxyType, SMALL_TRANSFER},
+    call::{Call, ProxyType, SMALL_TRANSFER},
     extrinsic::{
         Edition,
         calls::{self, RuntimeCall},
+        registry::variants,
         scale_info::TypeInfo,
         types::BoundedVec,
     },
@@ -97,10 +98,13 @@ pub(crate) fn filters(state: &dyn StateRead, numbers: Option<&[u8]>) -> Vec<Prox
 /// The calls of the metadata that a type allows.
 fn allowed(state: &dyn StateRead, proxy_type: ProxyType) -> Vec<CallInfo> {
     let edition = Edition::of(state);
+    let allows = |call: &Call| proxies::allows(state, proxy_type, call);
     let mut all = Vec::new();
     for pallet in variants(RuntimeCall::type_info()) {
         let calls = variants(calls::of_pallet(pallet.index, edition)).into_iter();
-        for call in calls.filter(|call| proxy_type.allows_numbers(state, [pallet.index, call.index])) {
+        for call in
+            calls.filter(|call| proxy_type.allows_numbers(edition, [pallet.index, call.index], allows))
+        {
             let mut constraint = None;
             if proxy_type == ProxyType::SmallTransfer {
                 let amount =

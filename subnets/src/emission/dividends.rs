@@ -5,8 +5,9 @@
 //!    share of the dividend in proportion to the stake that it lent, and the hotkey keeps the rest. If a parent has a
 //!    different owner, two amounts are deducted from the parent's share: the hotkey's childkey take, and an optional
 //!    part that the chain recycles.
-//! 2. Each of these amounts has an alpha *portion* and a root portion, in proportion to the alpha stake and the weighted
-//!    root stake that have earned it. There is a root portion only if the holder of that stake has a UID on root.
+//! 2. Each of these amounts has an alpha *portion* and a root portion, in proportion to the alpha stake and the
+//!    weighted root stake that have earned it. There is a root portion only if the holder of that stake has a UID on
+//!    root.
 //! 3. The portions only serve as weights. The alpha that the subnet has set aside for validators is divided among the
 //!    alpha portions, and the alpha for root among the root portions. No unit is lost.
 //! 4. A childkey take is paid like a dividend on the child's alpha stake, even if it comes from root's alpha.
@@ -128,8 +129,8 @@ pub struct Shared {
     pub recycled: Portions,
 }
 
-/// Shares a validator's `dividend` with its parents. `lent` has the proportion of the validator's own stake that it lends
-/// to each of its children, where `u64::MAX` means everything.
+/// Shares a validator's `dividend` with its parents. `lent` has the proportion of the validator's own stake that it
+/// lends to each of its children, where `u64::MAX` means everything.
 pub fn share(
     dividend: u64,
     validator: &Holder,
@@ -193,8 +194,8 @@ pub struct Dividends {
     pub for_owner: U96F32,
 }
 
-/// Divides the alpha for `validators` and for `root` among the `claims` (rules 3 and 4). The portions of `recycled` take
-/// part too, but nobody gets their alpha.
+/// Divides the alpha for `validators` and for `root` among the `claims` (rules 3 and 4). The portions of `recycled`
+/// take part too, but nobody gets their alpha.
 pub fn divide(validators: Alpha, root: Alpha, claims: &[Claim], recycled: Portions) -> Vec<Dividends> {
     let of_alpha =
         claims.iter().map(|claim| claim.earned.alpha.add(claim.taken.alpha)).chain([recycled.alpha]);

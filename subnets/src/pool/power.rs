@@ -54,8 +54,8 @@ pub(super) fn scaled_power(a: u128, b: u128, p: u64, q: u64) -> Option<u64> {
     Some(floor.unwrap_or_else(|candidate| candidate))
 }
 
-/// `whole * (1 - (a / b)^(p / q))` for `a <= b`, rounded down. Unless `p = q`, the power is first raised by 2^-79, as in
-/// subtensor. So a result that is exactly an integer comes out one lower, and it is always below `whole`.
+/// `whole * (1 - (a / b)^(p / q))` for `a <= b`, rounded down. Unless `p = q`, the power is first raised by 2^-79, as
+/// in subtensor. So a result that is exactly an integer comes out one lower, and it is always below `whole`.
 pub(super) fn part_beyond_power(whole: u64, a: u128, b: u128, p: u64, q: u64) -> u64 {
     const MARGIN_BITS: usize = 79;
     type Wide = Uint<448, 7>;

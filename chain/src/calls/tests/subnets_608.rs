@@ -1,5 +1,5 @@
-//! What runtime 608 has changed in weights, serving, registration and the calls of owners. Each test also has the result
-//! under 495, which stored blocks must keep.
+//! What runtime 608 has changed in weights, serving, registration and the calls of owners. Each test also has the
+//! result under 495, which stored blocks must keep.
 
 use crate::{
     AccountId, Call, CallError, Event, Genesis, admit,

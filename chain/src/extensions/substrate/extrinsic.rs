@@ -26,6 +26,7 @@
 
 pub mod calls;
 pub mod header;
+pub mod registry;
 mod released;
 pub(crate) mod request;
 mod shown;

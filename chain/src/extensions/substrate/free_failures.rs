@@ -15,8 +15,8 @@
 //! 3. Outside development networks, and with `restrict_dev`, only a registered hotkey may fail for free.
 //! 4. A proxy whose inner call fails, and a batch of weights in which every item fails, succeed with events that name
 //!    the errors. They count as failures too.
-//! 5. A hotkey can have only one waiting call of each kind of [`Action`] for a subnet or mechanism ([`Tag`]). For native
-//!    transactions, and under runtime 495, this holds only for commits, of which the second must fail.
+//! 5. A hotkey can have only one waiting call of each kind of [`Action`] for a subnet or mechanism ([`Tag`]). For
+//!    native transactions, and under runtime 495, this holds only for commits, of which the second must fail.
 
 use super::extrinsic::Extrinsic;
 use crate::{

@@ -137,7 +137,8 @@ events! {
         126 NetworkDissolveCleanupCompleted { netuid: u16 };
         127 ColdkeySwapCleared { who: AccountId };
         128 TransactionFeePaidWithAlpha { who: AccountId, netuid: u16, alpha_fee: u64, tao_amount: u64 };
-        #[Since(608)] 185 ColdkeySwapAllowedFromSet { destination_coldkey: AccountId, source_coldkey: Option<AccountId> };
+        #[Since(608)]
+        185 ColdkeySwapAllowedFromSet { destination_coldkey: AccountId, source_coldkey: Option<AccountId> };
         131 AutoParentDelegationEnabledSet { hotkey: AccountId, enabled: bool };
         132 StakeLocked { coldkey: AccountId, hotkey: AccountId, netuid: u16, amount: u64 };
         134 LockMoved { coldkey: AccountId, origin_hotkey: AccountId, destination_hotkey: AccountId, netuid: u16 };

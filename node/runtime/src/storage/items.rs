@@ -31,7 +31,7 @@ use super::{
         indices, last_adjustment, last_emission, last_of, last_rate_limited, lifecycle, locked, middle_of,
         netuids, neuron, no_value, non_empty, of_basket, of_network, of_params, of_state, of_subnet,
         of_vectors, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float, second_of, shares,
-        sqrt_price, timelocked_commits, uids, word,
+        sqrt_price, timelocked_commits, uids, used_netuids, word,
     },
     records, subnet_records, timelocks,
     types::{
@@ -263,7 +263,7 @@ items! {
         SubnetLocked[I netuids] = Some(0), of_subnet(|subnet| subnet.locked.units());
         SubnetIdentitiesV3[B netuids] = None,
             |at, netuid| identities::subnet_identity(at.state, netuid).map(subnet_identity);
-        RegisteredSubnetCounter[I subnet_records::used_netuids] = Some(0),
+        RegisteredSubnetCounter[I used_netuids] = Some(0),
             |at, netuid| positive(subnets::creations(at.state, netuid));
         SubnetMechanism[I netuids] = Some(0), of_state(|subnet| u16::from(subnet.pool.mechanism == Mechanism::Dynamic));
         FirstEmissionBlockNumber[I netuids] = None,
@@ -295,7 +295,7 @@ items! {
         LastEpochBlock[I netuids] = Some(0), of_state(|subnet| subnet.clock.last_epoch_block);
         PendingEpochAt[I netuids] = Some(0), of_state(|subnet| subnet.clock.pending_epoch_at);
         SubnetEpochIndex[I netuids] = Some(0), of_state(|subnet| subnet.clock.epoch_index);
-        RootProp[I subnet_records::used_netuids] = Some(U96F32 { bits: 0 }), subnet_records::root_proportion;
+        RootProp[I used_netuids] = Some(U96F32 { bits: 0 }), subnet_records::root_proportion;
         SubnetExcessTao[I netuids] = Some(0), of_state(|subnet| subnet.last.excess.units());
         SubnetRootSellTao[I netuids] = Some(0), of_state(|subnet| subnet.last.root_sold.units());
         SubnetTaoFlow[I netuids] = Some(0), of_state(|subnet| subnet.user_flow);

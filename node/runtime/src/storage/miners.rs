@@ -31,7 +31,7 @@ pub(super) fn last_yuma_epoch(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
     }
 
     // A switch to Null before the first epoch records block 0.
-    let shows_zero = super::subnet_records::is_exact(at) && null::has_left_yuma(at.state, netuid);
+    let shows_zero = super::readers::is_exact(at) && null::has_left_yuma(at.state, netuid);
     Some(null::last_yuma_epoch(at.state, netuid)).filter(|block| *block > 0 || shows_zero)
 }
 

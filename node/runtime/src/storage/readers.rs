@@ -328,7 +328,7 @@ pub(super) fn rate_limit_keys(at: &BlockState<'_>, (): ()) -> Vec<RateLimitKey> 
     all.extend(all_of(keys::HOTKEY_SWAP_CLOCKS)(at, ()).into_iter().map(RateLimitKey::LastTxBlock));
     all.extend(all_of(keys::TAKE_SET_AT)(at, ()).into_iter().map(RateLimitKey::LastTxBlockDelegateTake));
 
-    for netuid in super::subnet_records::used_netuids(at, ()) {
+    for netuid in used_netuids(at, ()) {
         all.extend(LIMITED.iter().map(|name| RateLimitKey::OwnerHyperparamUpdate(netuid, name())));
         all.push(RateLimitKey::SetSNOwnerHotkey(netuid));
     }
@@ -348,4 +348,18 @@ pub(super) fn last_rate_limited(at: &BlockState<'_>, key: RateLimitKey) -> Optio
         RateLimitKey::LastTxBlockDelegateTake(hotkey) => stakes::take_set_at(at.state, &hotkey),
         RateLimitKey::LastTxBlockChildKeyTake(_) | RateLimitKey::AddStakeBurn(_) => return None,
     })
+}
+
+/// Whether the runtime has subtensor's own form of the records of subnets and neurons.
+pub(super) fn is_exact(at: &BlockState<'_>) -> bool {
+    ledger::added_params::runtime(at.state).has_change(taonet_chain::params::changes::Change::SubnetRecords)
+}
+
+/// The netuids of an item that outlives a subnet.
+pub(super) fn used_netuids(at: &BlockState<'_>, (): ()) -> Vec<u16> {
+    let mut all = netuids(at, ());
+    if is_exact(at) {
+        all.extend(all_of(keys::REMAINS)(at, ()));
+    }
+    all
 }

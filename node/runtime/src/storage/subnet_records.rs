@@ -1,7 +1,7 @@
 //! Reads the records of subnets and neurons that clients get in subtensor's own form since runtime 608.
 
 use super::{
-    readers::{self, all_of, netuids, non_empty, positive},
+    readers::{self, is_exact, non_empty, positive, used_netuids},
     types::{Hyperparameter608, RateLimitKey608, UsageTracker},
 };
 use crate::BlockState;
@@ -11,23 +11,9 @@ use taonet_chain::{
         codec::{Decode, Encode},
         types::public::U96F32,
     },
-    ledger::{added_params::runtime, commits, identities, keys, params, subnets},
-    params::{ParamId, changes::Change},
+    ledger::{commits, identities, params, subnets},
+    params::ParamId,
 };
-
-/// Whether the runtime has subtensor's own form of these records.
-pub(super) fn is_exact(at: &BlockState<'_>) -> bool {
-    runtime(at.state).has_change(Change::SubnetRecords)
-}
-
-/// The netuids of an item that outlives a subnet.
-pub(super) fn used_netuids(at: &BlockState<'_>, (): ()) -> Vec<u16> {
-    let mut all = netuids(at, ());
-    if is_exact(at) {
-        all.extend(all_of(keys::REMAINS)(at, ()));
-    }
-    all
-}
 
 /// `RootProp`, which outlives a subnet.
 pub(super) fn root_proportion(at: &BlockState<'_>, netuid: u16) -> Option<U96F32> {

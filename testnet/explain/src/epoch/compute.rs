@@ -288,8 +288,8 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
     .collect()
 }
 
-/// Adds up the alpha that nobody earned, and fills in the rounding remainder (`dust`). `pays_half` says that the runtime
-/// gives miners half, whatever was set aside.
+/// Adds up the alpha that nobody earned, and fills in the rounding remainder (`dust`). `pays_half` says that the
+/// runtime gives miners half, whatever was set aside.
 fn add_unpaid(epoch: &mut Epoch, pays_half: bool) -> Result<(), ExplainError> {
     epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
 

@@ -107,7 +107,8 @@ fn a_fork_of_runtime_495_pays_the_same_next_epoch_as_its_source_and_as_its_compa
 #[test]
 fn a_fork_of_runtime_608_shares_and_taxes_like_its_source() {
     let home = Home::new();
-    let settings = "flow_price_maturity_lambda = 1.0, flow_price_liquidity_k = \"1000 TAO\", pool_liquidity_tax_bps = 5000";
+    let settings = "flow_price_maturity_lambda = 1.0, flow_price_liquidity_k = \"1000 TAO\", \
+                    pool_liquidity_tax_bps = 5000";
     let file = SOURCE.replace("495", "608").replace("emission_bar_rank = 1", settings);
     let source = home.up(&["--setup", &write(&home, "source.toml", &file), "--bare", "--blocks", "instant"]);
     on(&home, &source, "stake add -u 1 --amount 100 -H //small//hot -k //Alice");

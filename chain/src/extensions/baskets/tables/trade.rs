@@ -154,7 +154,12 @@ pub(crate) fn claim(
         let part = scaled(alpha.units(), plan.shares, basket.shares).max(due.units().min(1));
         let proceeds = match netuid {
             ROOT => due,
-            _ => sell(state, hotkey, netuid, for_sale(state, netuid, Alpha::new(part)), &mut events)?,
+            _ => {
+                let proceeds =
+                    sell(state, hotkey, netuid, for_sale(state, netuid, Alpha::new(part)), &mut events)?;
+                count_as_claimed(state, netuid, proceeds);
+                proceeds
+            }
         };
         tao = tao.saturating_add(if plan.shares == basket.shares { proceeds } else { proceeds.min(due) });
     }
@@ -191,9 +196,21 @@ pub(super) fn cash_in(state: &mut Overlay<'_>, hotkey: &AccountId, netuid: u16) 
     let mut events = Vec::new();
     match state.attempt(|state| sell(state, hotkey, netuid, alpha, &mut events)) {
         Ok(Tao::ZERO) | Err(_) => {}
-        Ok(tao) => events.push(Event::BasketHoldingConverted { hotkey: *hotkey, netuid, tao }),
+        Ok(tao) => {
+            if old_rules::emission::counts_cashed_holdings(state) {
+                count_as_claimed(state, netuid, tao);
+            }
+            events.push(Event::BasketHoldingConverted { hotkey: *hotkey, netuid, tao });
+        }
     }
     events
+}
+
+/// Adds to the TAO that claims have taken out of a subnet's pool in this block.
+fn count_as_claimed(state: &mut Overlay<'_>, netuid: u16, tao: Tao) {
+    subnets::update(state, netuid, |subnet| {
+        subnet.last.root_sold = subnet.last.root_sold.saturating_add(tao)
+    });
 }
 
 /// Sells a part of a holding, adds the proceeds to the cash, and returns them.
@@ -217,7 +234,6 @@ fn sell(
         subnet.alpha_out = subnet.alpha_out.saturating_sub(sold);
         subnet.volume = subnet.volume.saturating_add(tao.units().into());
         subnet.protocol_flow = subnet.protocol_flow.saturating_sub(subnets::signed(tao));
-        subnet.last.root_sold = subnet.last.root_sold.saturating_add(tao);
     });
 
     issuance::unstake(state, tao);

@@ -13,7 +13,6 @@
 //! That crate is built without optimizations.
 
 pub mod public;
-mod registry;
 
 use crate::{
     call::{Field, RootClaimType},
@@ -29,8 +28,6 @@ use scale_info::{
     meta_type,
 };
 use std::collections::BTreeSet;
-
-pub use registry::Types;
 
 /// Implements `Encode`, `Decode` and `TypeInfo` for a struct that wraps 32 bytes.
 macro_rules! thirty_two_bytes {

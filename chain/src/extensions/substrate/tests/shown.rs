@@ -59,7 +59,7 @@ fn skip(types: &PortableRegistry, id: u32, input: &mut &[u8]) -> Option<()> {
 
 /// The types of an edition's calls, and the id of `RuntimeCall`.
 fn types_of_calls(edition: Edition) -> (PortableRegistry, u32) {
-    let mut types = crate::extrinsic::types::Types::default();
+    let mut types = crate::extrinsic::registry::Types::default();
     let root = types.registry.register_type(&meta_type::<RuntimeCall>()).id;
     types.describe_calls(edition);
     (types.finish(), root)

@@ -166,7 +166,9 @@ pub(super) fn after(
         Call::SwapColdkey { old_coldkey, .. } => {
             holdings(state, old_coldkey).map(|what| keeps(old_coldkey, what))
         }
-        Call::SwapColdkeyAnnounced { .. } | Call::SwapColdkeyNow { .. } => holdings(state, actor).map(|what| keeps(actor, what)),
+        Call::SwapColdkeyAnnounced { .. } | Call::SwapColdkeyNow { .. } => {
+            holdings(state, actor).map(|what| keeps(actor, what))
+        }
         Call::TryAssociateHotkey { hotkey } => {
             let other = stakes::owner(state, hotkey).filter(|owner| owner != actor);
             other.map(|owner| {

@@ -8,8 +8,6 @@ use crate::{
         Edition, MAX_DEPTH,
         types::{FieldInfo, enum_type},
     },
-    ledger::proxies,
-    state::StateRead,
 };
 use parity_scale_codec::Encode;
 use scale_info::{Type, TypeInfo};
@@ -42,10 +40,10 @@ impl ProxyType {
     }
 
     /// Whether this type allows mainnet's call with these numbers of pallet and call, if all its arguments are zero. A
-    /// call that this network does not model is not allowed.
-    pub fn allows_numbers(self, state: &dyn StateRead, numbers: [u8; 2]) -> bool {
+    /// call that this network does not model is not allowed. `allows` is the network's filter for this type.
+    pub fn allows_numbers(self, edition: Edition, numbers: [u8; 2], allows: impl Fn(&Call) -> bool) -> bool {
         let encoded = [&numbers[..], &[0; 256]].concat();
-        let call = match first_call(&mut encoded.as_slice(), MAX_DEPTH, Edition::of(state)) {
+        let call = match first_call(&mut encoded.as_slice(), MAX_DEPTH, edition) {
             // A zero argument would name the type `Any`. Ask instead whether a proxy may add one of its own type.
             Ok(Call::AddProxy { delegate, delay, .. } | Call::RemoveProxy { delegate, delay, .. }) => {
                 Call::AddProxy { delegate, proxy_type: self, delay }
@@ -56,6 +54,6 @@ impl ProxyType {
             Err(_) => return false,
         };
 
-        self == ProxyType::Any || (numbers[0] != SUDO && proxies::allows(state, self, &call))
+        self == ProxyType::Any || (numbers[0] != SUDO && allows(&call))
     }
 }

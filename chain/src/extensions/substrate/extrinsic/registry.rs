@@ -11,7 +11,7 @@ use crate::{
     },
 };
 use scale_info::{
-    IntoPortable, MetaType, PortableRegistry, Registry, Type, TypeDef, TypeInfo, form::PortableForm,
+    IntoPortable, MetaType, PortableRegistry, Registry, Type, TypeDef, TypeInfo, Variant, form::PortableForm,
     meta_type,
 };
 
@@ -53,5 +53,13 @@ impl Types {
             all.types[id as usize].ty = description;
         }
         all
+    }
+}
+
+/// The variants of an enum type; none for other types.
+pub fn variants(kind: Type) -> Vec<Variant> {
+    match kind.type_def {
+        TypeDef::Variant(all) => all.variants,
+        _ => Vec::new(),
     }
 }
