@@ -25,7 +25,6 @@ const ALICE: &str = "alice";
 #[derive(Deserialize)]
 struct Run {
     genesis: String,
-    settings: String,
     words: BTreeMap<String, String>,
     defaults: BTreeMap<String, String>,
     blocks: Vec<RecordedBlock>,
@@ -166,14 +165,6 @@ impl Run {
     fn replay(self, name: &str) {
         let genesis = Genesis::from_toml(&self.genesis).expect("a genesis");
         let mut chain = MemoryChain::new(&genesis).expect("a chain");
-        let settings = RecordedCall {
-            about: "the settings".into(),
-            signer: ALICE.into(),
-            call: self.settings.clone(),
-            tip: None,
-            result: "Ok".into(),
-        };
-        assert_eq!(compare_calls(&mut chain, &[settings]), Vec::<String>::new(), "{name}");
 
         for block in &self.blocks {
             while chain.head.height + 1 < block.height {

@@ -9,7 +9,7 @@ import { show } from "./show.js";
 
 /** @import { Attempt } from "./compare/calls.js" */
 /** @import { Change } from "./compare/storage.js" */
-/** @import { Call, Schema } from "./scale/schema.js" */
+/** @import { Schema } from "./scale/schema.js" */
 
 /** Values are written down after every so many blocks, which are fewer than any subnet's tempo. */
 const INTERVAL = 9;
@@ -19,7 +19,7 @@ const withoutReferences = (/** @type {string} */ hex) => hex.slice(0, 8) + "_".r
 
 export class Recording {
   #schema;
-  #start;
+  #genesis;
   /** @type {Map<string, string>} the bytes of each part of a key, by a readable name */
   #words = new Map();
   /** @type {Map<string, string>} */
@@ -31,11 +31,11 @@ export class Recording {
 
   /**
    * @param {Schema} schema of the real runtime
-   * @param {{ genesis: string, settings: Call }} start taonet's genesis file, and the call of its first block
+   * @param {string} genesis the text of taonet's genesis file
    */
-  constructor(schema, { genesis, settings }) {
+  constructor(schema, genesis) {
     this.#schema = schema;
-    this.#start = { genesis, settings: schema.encodeCall(settings).toHex() };
+    this.#genesis = genesis;
   }
 
   /**
@@ -62,7 +62,7 @@ export class Recording {
 
   /**
    * @param {number} height
-   * @param {Attempt[]} attempts in the block's order
+   * @param {Pick<Attempt, "transaction" | "real">[]} attempts in the block's order
    */
   endBlock(height, attempts) {
     const calls = attempts.map(({ transaction: { signer, call, tip = 0n, subject = "setup" }, real }) => ({
@@ -82,7 +82,7 @@ export class Recording {
     const [words, defaults] = [this.#words, this.#defaults].map(Object.fromEntries);
     writeFileSync(
       file,
-      `${JSON.stringify({ ...this.#start, words, defaults, blocks: this.#blocks }, null, "\t")}\n`,
+      `${JSON.stringify({ genesis: this.#genesis, words, defaults, blocks: this.#blocks }, null, "\t")}\n`,
     );
   }
 
