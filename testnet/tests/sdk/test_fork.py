@@ -344,7 +344,8 @@ def test_the_items_of_a_fork_have_the_types_of_the_public_network(source):
         assert genesis["fork"][part] == direct["fork"][part] != []
 
 
-def test_a_newer_runtime_is_named_with_what_is_not_modelled(source):
+def test_a_newer_runtime_is_named_with_what_is_not_modelled(start):
+    source = start("--runtime", "608", "--bare", "--nodes", "1", "--blocks", "instant")
     newer = other_runtime(999, lambda metadata: renamed(metadata, "SubnetVolume", "SubnetTariff"))
     with gateway(source, newer) as url:
         genesis, warnings = forked(source, url)

@@ -183,17 +183,25 @@ def test_a_source_that_does_not_follow_its_state_is_noticed(source, key, item, v
     assert sizes == sorted(sizes, reverse=True) and f"{largest[0]['source']:,}" in text and "are equal" not in text
 
 
-def test_one_unit_is_a_difference_and_a_newer_runtime_is_named(source, key):
+def test_one_unit_is_a_difference_and_another_runtime_is_named(source, key):
     def last_byte_but_one(value):
         return value[:-4] + f"{int(value[-4:-2], 16) ^ 1:02x}" + value[-2:]
 
-    newer = other_runtime(999, lambda metadata: renamed(metadata, "SubnetTaoFlow", "SubnetTariffs"))
+    newer = other_runtime(601, lambda metadata: renamed(metadata, "SubnetTaoFlow", "SubnetTariffs"))
     with gateway(source, changing({key("Incentive", 1): last_byte_but_one}, hash_of(source, 20), newer)) as url:
         result = check(source, url=url)
     [one] = result["values"][0]["largest_differences"]
     assert (differing(result), one["of"], abs(one["source"] - one["fork"])) == ({"incentives"}, "UID 4", 1)
-    assert "a newer runtime (999)" in result["causes"][0] and "608, the newest that taonet knows" in result["causes"][0]
-    assert "SubnetTariffs" in result["causes"][1]
+    assert "another runtime (601)" in result["causes"][0] and "SubnetTariffs" in result["causes"][1]
+
+
+def test_a_newer_runtime_is_named_beside_the_newest_that_taonet_knows(start, key):
+    source = start("--runtime", "608", "--bare", "--nodes", "1", "--blocks", "instant")
+    source.taonet("dev mine 23")
+    no_incentives = changing({key("Incentive", 1): lambda _: "0x04ffff"}, hash_of(source, 20), other_runtime(999))
+    with gateway(source, no_incentives) as url:
+        cause = check(source, url=url)["causes"][0]
+    assert "a newer runtime (999)" in cause and "608, the newest that taonet knows" in cause
 
 
 def test_what_the_source_lacks_is_not_called_equal(source, key):
