@@ -22,7 +22,7 @@ use taonet_chain::{
         neurons, null, params, stakes,
         subnets::{self, ROOT},
     },
-    params::{Param, ParamId, Rate, WhoMaySet},
+    params::{Param, ParamId, Rate, WhoMaySet, runtimes::Runtime},
     query,
     state::{Overlay, StateRead},
 };
@@ -180,6 +180,7 @@ impl FailedCall<'_> {
             (EmissionWeightsDoNotSumToOne, _) => {
                 "Keep the parts within 100 % together. `taonet subnets split` shows the present ones.".into()
             }
+            (NeedsNewerRuntime, _) => format!("Start a new network with --runtime {}.", Runtime::NEWEST.number),
             (CanNotSetRootNetworkWeights, _) => super::ROOT_WEIGHTS_RETIRED.into(),
             (Deprecated, Call::SetParam { netuid, .. } | Call::DevSetParam { netuid, .. }) => {
                 let subnet = netuid.map_or_else(|| "SUBNET".to_owned(), |netuid| netuid.to_string());

@@ -37,7 +37,7 @@ use taonet_api::{ApiError, Client, proto};
 use taonet_chain::{
     AccountId, Hash,
     ledger::{added_params::runtime, channels::Channel},
-    params::{ParamId, unused},
+    params::{ParamId, runtimes::Runtime, unused},
     state::StateRead,
 };
 use taonet_explain as explain;
@@ -671,7 +671,7 @@ async fn parameter(client: &Client, wanted: Parameter, names: &Names) -> Result<
             Err(error) => ApiError::not_found(error.sentence, &error.remedy),
             Ok(_) => ApiError::not_found(
                 format!("this network does not have the parameter `{name}`"),
-                "Start a new network without --runtime 425.",
+                &format!("Start a new network with --runtime {}.", Runtime::NEWEST.number),
             ),
         });
     }
