@@ -50,7 +50,7 @@ const PER_SALE: u64 = 60;
 /// What a batch pays for the entries of a call that can have many. It covers a claim from 128 holdings.
 const PREPAID: u64 = 20_000;
 
-/// Whether the entries of a call can use a large part of a block's cost limit.
+/// Whether the entries of a call, or of one inside it, can use a large part of a block's cost limit.
 pub fn can_have_many_entries(call: &Call) -> bool {
     match call {
         Call::SwapHotkey { .. }
@@ -65,7 +65,9 @@ pub fn can_have_many_entries(call: &Call) -> bool {
         | Call::ClaimRootWithHotkey { .. }
         | Call::StakeIntoBasket { .. } => true,
         _ if call.stake_flow().is_some_and(|flow| flow.kind == Kind::SellAll) => true,
-        _ => call.delegated().is_some_and(|(_, call)| can_have_many_entries(call)),
+        _ => call.inner_calls().is_some_and(|inner| {
+            inner.run_now && inner.calls.iter().any(|one| can_have_many_entries(one.call()))
+        }),
     }
 }
 
@@ -86,7 +88,7 @@ pub fn can_have_entries(call: &Call) -> bool {
     let reads_stakes =
         call.stake_flow().is_some_and(|flow| flow.kind != Kind::Buy || matches!(flow.to, Some((_, ROOT))));
 
-    has_few || reads_stakes || call.delegated().is_some() || prepaid(call) > 0
+    has_few || reads_stakes || call.delegated().is_some() || can_have_many_entries(call)
 }
 
 /// What a batch pays for the entries of `call`, and of the calls inside it (rule 4).

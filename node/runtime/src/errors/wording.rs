@@ -46,6 +46,14 @@ pub(super) fn docs(name: &str, edition: Edition) -> Vec<&'static str> {
     static LINES: LazyLock<BTreeMap<&str, (CallError, Vec<String>)>> =
         LazyLock::new(|| CallError::ALL.iter().map(|&error| (error.name(), (error, lines(error)))).collect());
 
+    // Under runtime 608, the announcement of a coldkey swap has this error too.
+    if name == CallError::Deprecated.name() && edition >= Edition::Runtime608 {
+        return vec![
+            "Deprecated. The runtime of this network has replaced this call or setting.",
+            "Swap a coldkey with `swap_coldkey`, without an announcement. Set the owner's cut as a part of the split.",
+        ];
+    }
+
     match find(FIXED_TEXTS, name) {
         Some(text) => vec![text],
         None => {

@@ -371,7 +371,9 @@ fn types(output: Output, (): (), _: &Names) -> Result<(), ApiError> {
         };
         let small = exact(SMALL_TRANSFER);
         format!(
-            "{}\nSmallTransfer allows transfers of less than {small} τ or α per call.\n",
+            "{}\nSmallTransfer allows transfers of less than {small} τ or α per call.\n\
+             These are the rules of runtime 608. Under older runtimes, the three Non* types\n\
+             may also create_pure, and there is no remark_with_event.\n",
             String::from_iter(rows.iter().map(line))
         )
     });
