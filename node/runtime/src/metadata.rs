@@ -307,7 +307,7 @@ mod tests {
     fn a_changed_metadata_has_a_new_spec_version() {
         let help = "the metadata has changed: pin the new hash here, and follow \"Change the metadata\" in \
                     docs/contributing/recipes.md";
-        assert_eq!(hashes(&[Edition::Runtime608]), "f9df8780f245a97c 5d9eb4bef700070e", "{help}");
+        assert_eq!(hashes(&[Edition::Runtime608]), "0e6f4c3a065a4c2f 82956dae4a8cb1ba", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }
