@@ -58,6 +58,12 @@ pub fn due(state: &dyn StateRead, settings: &Settings, body: &Body) -> Tao {
     if calls::is_free(state, &body.call) { body.tip } else { fee(settings, body) }
 }
 
+/// Takes a fee from its payer before a dry run, as a block would. Returns false if the payer's TAO does not cover it.
+pub fn take_for_dry_run(state: &mut Overlay<'_>, body: &Body, fee: Tao) -> bool {
+    let payer = *calls::payer(state, body);
+    accounts::withdraw(state, &payer, fee).is_ok()
+}
+
 /// The part of [`fee`] that must be paid in TAO. If a stake may pay the fee, this is only the tip. Otherwise it is the
 /// whole fee.
 pub fn fee_in_tao(settings: &Settings, body: &Body) -> Tao {

@@ -154,6 +154,12 @@ impl Revision {
         (Revision::FIRST.0..=Revision::LATEST.0).rev().map(Revision)
     }
 
+    /// Whether a newer revision corrects a rule, and does not only add a runtime.
+    pub fn has_known_mistakes(self) -> bool {
+        let mut rows = CORRECTIONS.iter().enumerate();
+        rows.any(|(row, (first, _))| first.0 > self.0 && row != Correction::Runtime608 as usize)
+    }
+
     /// Whether this revision has a correction.
     pub const fn has(self, correction: Correction) -> bool {
         let (Revision(first), _) = CORRECTIONS[correction as usize];

@@ -119,19 +119,21 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64)
     // Any other call runs on an overlay, whose changes are thrown away.
     let entries = fees::cost_of_entries(view, &block, body);
     let entries_fee = settings.limits.fee_per_cost.saturating_mul(entries.units);
-    let fee = fees::due(view, &settings, body).saturating_add(entries_fee).units();
+    let fee = fees::due(view, &settings, body).saturating_add(entries_fee);
+    let is_paid = fees::take_for_dry_run(&mut state, body, fee);
+    let fee = fee.units();
     let result = entries.error.map_or(Ok(()), Err);
     let (error, events) = match result.and_then(|()| dispatch(&mut state, &block, &body.signer, &body.call)) {
         Ok(events) => (None, events),
         Err(error) => (Some(error), Vec::new()),
     };
 
-    // In a block, the fee is paid before the call is executed. So the balance must cover both the fee and the call. The
-    // coldkey's daily spending limit (its *guard*) must also cover both.
+    // A payer without TAO can pay with the stake that it sells. The coldkey's daily spending limit (its *guard*) must
+    // cover both the fee and the call.
     let left = accounts::balance(&state, taonet_chain::calls::payer(view, body)).units();
     let allowed = max_fee(&state, number, body).units();
     let error = match error {
-        None if left < fee => Some(CallError::InsufficientBalance),
+        None if !is_paid && left < fee => Some(CallError::InsufficientBalance),
         None if allowed < fee => Some(CallError::GuardLimitExceeded),
         error => error,
     };

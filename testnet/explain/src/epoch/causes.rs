@@ -252,7 +252,7 @@ impl<'e> Causes<'e> {
     fn why_nothing(&self, who: Participant) -> Vec<String> {
         if self.staked_after_epoch(who) {
             return vec![format!(
-                "the stake was added after the epoch in block {}",
+                "the coldkey got this stake only after the epoch in block {}",
                 grouped(self.epoch.block)
             )];
         }

@@ -22,7 +22,7 @@ use taonet_chain::{
         neurons, null, params, stakes,
         subnets::{self, ROOT},
     },
-    params::{Param, ParamId, Rate, WhoMaySet, runtimes::Runtime},
+    params::{Param, ParamId, Rate, WhoMaySet, changes::Change, runtimes::Runtime},
     query,
     state::{Overlay, StateRead},
 };
@@ -162,7 +162,9 @@ impl FailedCall<'_> {
             (BadOrigin, _) if self.netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) => {
                 "There is no such subnet, so nobody owns it. `taonet subnets list` shows all subnets.".into()
             }
-            (Deprecated, Call::AnnounceColdkeySwap { .. }) => {
+            (Deprecated, Call::AnnounceColdkeySwap { .. }) | (ColdkeySwapAnnouncementNotFound, _)
+                if added_params::runtime(state).has_change(Change::ImmediateColdkeySwaps) =>
+            {
                 "Run `taonet wallet swap-coldkey execute NEW_COLDKEY`. A new coldkey that is already in use must first \
                  agree, with `taonet wallet swap-coldkey accept OLD_COLDKEY`."
                     .into()

@@ -263,14 +263,14 @@ pub(crate) fn substrate(record: &NetworkRecord) -> Option<&str> {
     record.nodes.iter().find_map(|node| node.substrate.as_deref())
 }
 
-/// The revision for the heading, and a line of advice if a newer revision exists.
+/// The revision for the heading, and a line of advice if a newer revision corrects a rule.
 fn about_revision(own: Revision) -> (String, String) {
     let newest = Revision::LATEST;
     let advice = format!(
         "revision {newest} fixes some chain rules. To use it, start a new network; in a network file, \
          set `revision = {newest}`\n"
     );
-    (format!("   revision {own}"), if own == newest { String::new() } else { legend(advice) })
+    (format!("   revision {own}"), if own.has_known_mistakes() { legend(advice) } else { String::new() })
 }
 
 fn node_json(NodeRow { node, state, status }: &NodeRow<'_>, members: &Members) -> Value {

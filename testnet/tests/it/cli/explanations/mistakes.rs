@@ -194,3 +194,12 @@ fn a_refusal_that_only_taonet_makes_says_so() {
     let shared = net.check("stake child revoke -u 1 -H //taken", false, &["NonAssociatedColdKey"]);
     assert!(!shared.contains("subtensor"), "{shared}");
 }
+
+#[test]
+fn a_dry_run_may_empty_the_signers_account() {
+    let net = Net::of("runtime = 608\n[[account]]\nname = \"pat\"\nbalance = 10", &[]);
+    for command in ["wallet transfer-all --to //Heir", "wallet swap-coldkey execute //Heir"] {
+        net.says(&format!("{command} -k pat --dry-run"), &["//Heir"]);
+    }
+    net.refuses("wallet transfer --to //Heir --amount 10 -k pat --dry-run", &["InsufficientBalance"]);
+}

@@ -67,7 +67,7 @@ fn a_staker_is_told_why_its_validator_earns_little_or_nothing() {
     net.says("explain payment stakers", &[clipped]);
     net.run("stake add -u 1 -k //Dave -H m1 --amount 10");
     let idle = "pays nothing: m1 earns no dividends, because";
-    net.says("explain stake //Dave", &["the stake was added after the epoch in block 20", idle]);
+    net.says("explain stake //Dave", &["the coldkey got this stake only after the epoch in block 20", idle]);
 }
 
 #[test]
