@@ -156,6 +156,7 @@ pub(super) fn preview(
     }
 
     preview.accrued_tao = plan.accrued.units();
+    preview.rows_to_sell = count(plan.sales);
     preview.flushed_credits = 0;
 
     // A claim that would pay less than the threshold sells nothing, and so forfeits nothing.

@@ -178,7 +178,7 @@ async fn runtime_608_limits_the_keys_of_a_query_and_of_a_subscription() {
     let keys = |count: u16| json!([Vec::from_iter((0..count).map(|key| format!("0x{key:04x}")))]);
 
     for (number, is_limited) in [(495, false), (608, true)] {
-        let runtime = runtimes::Runtime::by_number(number).expect("a runtime");
+        let runtime = runtimes::Runtime::up_to(number);
         let (_folder, node, [port, _]) = node_of(dev_genesis().with_runtime(runtime), false, false).await;
 
         for method in ["state_queryStorageAt", "state_subscribeStorage"] {

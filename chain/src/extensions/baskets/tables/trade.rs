@@ -63,6 +63,8 @@ pub struct Plan {
     pub shares: u64,
     /// The holdings of which it sells a part.
     pub sold: Vec<Holding>,
+    /// In how many of them that part is more than nothing.
+    pub sales: usize,
     /// The holdings that it skips (rule 3).
     pub dust: Vec<Holding>,
     /// The TAO that it expects from the sales. Below the threshold, nothing is sold.
@@ -118,8 +120,11 @@ fn prepare(
     });
     let parts = dust.iter().map(|held| basket.part(held.value, shares));
     let forfeited = parts.fold(Tao::ZERO, Tao::saturating_add);
+    let is_sold =
+        |held: &&Holding| scaled(held.alpha.units().max(held.value.units()), shares, basket.shares) > 0;
 
     Some(Plan {
+        sales: sold.iter().filter(is_sold).count(),
         shares,
         payout: basket.part(value(&sold), shares),
         accrued,
@@ -209,7 +214,7 @@ pub(super) fn cash_in(state: &mut Overlay<'_>, hotkey: &AccountId, netuid: u16) 
 /// Adds to the TAO that claims have taken out of a subnet's pool in this block.
 fn count_as_claimed(state: &mut Overlay<'_>, netuid: u16, tao: Tao) {
     subnets::update(state, netuid, |subnet| {
-        subnet.last.root_sold = subnet.last.root_sold.saturating_add(tao)
+        subnet.last.root_sold = subnet.last.root_sold.saturating_add(tao);
     });
 }
 
