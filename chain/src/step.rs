@@ -74,7 +74,7 @@ struct LoadedSubnet {
     netuid: u16,
     params: SubnetParams,
     subnet: SubnetState,
-    /// Whether neurons can register in any way.
+    /// Whether neurons can register.
     is_open: bool,
 }
 

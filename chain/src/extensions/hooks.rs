@@ -310,9 +310,10 @@ pub(crate) fn lower_prices(state: &mut Overlay<'_>, netuid: u16, params: &mut Su
     work::lower_difficulty(state, netuid, params, block);
 }
 
-/// Whether neurons can join a subnet in any way. Only such a subnet emits.
+/// Whether neurons can join a subnet by a burn. Only such a subnet emits.
 pub(crate) fn can_be_joined(state: &dyn StateRead, netuid: u16, params: &SubnetParams) -> bool {
-    params.registration_allowed || work::is_accepted(state, netuid)
+    params.registration_allowed
+        || old_rules::pools::emits_with_work_alone(state) && work::is_accepted(state, netuid)
 }
 
 /// The end of the block step. If a governance proposal reaches the end of its voting phase or its waiting phase, its

@@ -9,6 +9,8 @@ flags! {
     has_only_mature_tao before SharesByPool;
     /// The state does not contain the number of its block.
     stores_no_block_number before SharesByPool;
+    /// A subnet also emits if proofs of work are the only way to register.
+    emits_with_work_alone before SharesByPool;
     /// Pools pay no tax.
     has_no_tax before PoolTax;
     /// Destroyed TAO always lowers the issuance, and is not counted.
