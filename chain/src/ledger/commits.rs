@@ -21,6 +21,7 @@
 use super::{neurons::Neuron, params, subnets, timelocks};
 use crate::{
     crypto::{AccountId, Hash},
+    old_rules,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -70,7 +71,12 @@ pub struct Timelocked {
 /// The epoch number that a commit or reveal belongs to, if it is made on this subnet in `block`.
 pub(crate) fn now_epoch(state: &dyn StateRead, netuid: u16, block: u64) -> u64 {
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
-    clock.counters(params::subnet(state, netuid).tempo).epoch_of_transactions(block)
+    let mut counters = clock.counters(params::subnet(state, netuid).tempo);
+    // A lower tempo can have made the epoch overdue in this very block.
+    if !old_rules::subnets_495::overlooks_overdue_epoch(state) {
+        counters.demand_if_overdue(block);
+    }
+    counters.epoch_of_transactions(block)
 }
 
 /// The hash commits of a hotkey in a mechanism, oldest first.

@@ -425,14 +425,15 @@ fn close(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, pool: &mut Sh
 
 /// Removes a coldkey's whole stake with a hotkey, and returns the value of that stake.
 pub(crate) fn leave(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, coldkey: &AccountId) -> Alpha {
-    let worth = stake(state, netuid, hotkey, coldkey);
+    let mut pool = share_pool(state, netuid, hotkey);
+    let share = share(state, netuid, hotkey, coldkey);
+    let worth = pool.value_of(share);
     if !worth.is_zero() && !old_rules::emission::rounds_shares_apart(state) {
         decrease(state, netuid, hotkey, coldkey, worth);
         return worth;
     }
 
-    let mut pool = share_pool(state, netuid, hotkey);
-    pool.leave(share(state, netuid, hotkey, coldkey));
+    pool.leave(share);
     put(state, (netuid, *hotkey, *coldkey), &pool, SafeFloat::ZERO);
     worth
 }

@@ -22,6 +22,8 @@ flags! {
     commits_to_due_epoch before ThoroughPrechecks;
     /// Only the regular epoch has a freeze window, and root has none.
     has_narrow_freeze_window before WiderFreezeWindow;
+    /// A commit counts for the present epoch even if a new tempo has just made the next one overdue.
+    overlooks_overdue_epoch before WiderFreezeWindow;
     /// A commitment resets bonds under Null consensus too.
     resets_bonds_under_null before NullCleanup;
     /// A trim under Null consensus keeps the weights of neurons without a permit.

@@ -90,7 +90,9 @@ fn under_all_rules(genesis: &Genesis) -> Vec<MemoryChain> {
         MemoryChain::new(&genesis.clone().with_runtime(runtime).with_revision(revision)).expect("it builds")
     };
     Revision::all()
-        .flat_map(|revision| Runtime::ALL.iter().map(move |runtime| under(runtime, revision)))
+        .flat_map(|revision| Runtime::ALL.iter().map(move |runtime| (runtime, revision)))
+        .filter(|(runtime, revision)| runtime.runs_under(*revision))
+        .map(|(runtime, revision)| under(runtime, revision))
         .collect()
 }
 

@@ -98,8 +98,8 @@ mod tests {
             path: "src/events/table.rs",
             after: "parameters! {",
             is_only_for_owners: false,
-            except: "all_precompiles emission_bar_quantile emission_bar_rank emission_gate_exponent epoch_consensus \
-                evm_chain_id evm_whitelist_disabled max_mechanism_count max_timelocked_commits split_rate_limit",
+            except: "all_precompiles emission_bar_quantile emission_bar_rank emission_gate_exponent \
+                evm_chain_id evm_whitelist_disabled max_mechanism_count",
         },
         Place {
             path: "src/storage/readers.rs",

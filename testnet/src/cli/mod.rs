@@ -414,6 +414,7 @@ mod tests {
             "batch_commit_weights",
             "proxy",
             "remark",
+            "remark_with_event",
             "ethereum_transact",
             "dev_set_moving_price",
             "dev_set_subnet_owner",

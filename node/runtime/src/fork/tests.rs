@@ -263,7 +263,9 @@ fn a_file_that_is_cut_anywhere_is_refused() {
 #[test]
 fn a_source_between_two_runtimes_gets_the_nearer_rules() {
     let metadata = metadata(14, 250).expect("metadata");
-    for (version, rules) in [(425, 425), (439, 425), (440, 495), (495, 495), (u32::MAX, 495)] {
+    for (version, rules) in
+        [(425, 425), (439, 425), (440, 495), (495, 495), (607, 495), (608, 608), (9_999, 608)]
+    {
         assert_eq!(Source::new(version, &metadata).expect("a source").runtime().number, rules, "{version}");
     }
     for end in [0, 4, 5, 1_000, metadata.len() / 2] {

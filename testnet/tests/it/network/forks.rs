@@ -124,6 +124,8 @@ fn a_fork_of_runtime_608_shares_and_taxes_like_its_source() {
     let fork =
         home.up(&["--fork", &write(&home, "fork.toml", &genesis), "--nodes", "1", "--blocks", "manual"]);
 
+    // The start of the fork has mined two blocks.
+    on(&home, &source, "dev mine 2");
     let [original, copied] = [&source, &fork].map(|network| {
         on(&home, network, "dev mine 1");
         let emission = on(&home, network, "explain emission");
