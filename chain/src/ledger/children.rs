@@ -350,12 +350,13 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
 /// by `old` or list it as a child, and the childkey take with the later of the two rate limits.
 ///
 /// The existing links and the take of `new` are replaced. Fails if `new` is a child or a parent of `old`, or if the
-/// request of `old` is invalid for `new`.
+/// request of `old` is invalid for `new`. `is_old` asks for the hotkey swap of the runtimes before 608.
 pub(crate) fn rename(
     state: &mut Overlay<'_>,
     netuid: u16,
     old: &AccountId,
     new: &AccountId,
+    is_old: bool,
 ) -> Result<(), CallError> {
     let children = children(state, netuid, old);
     let parents = parents(state, netuid, old);
@@ -365,7 +366,6 @@ pub(crate) fn rename(
     relink(state, netuid, new, sorted(&children), sorted(&parents));
 
     // Requests: that of the old hotkey, and those that name it as a child.
-    let is_old = old_rules::keys::has_first_hotkey_swaps(state);
     if !is_old && let Some(request) = pending(state, netuid, old) {
         check(state, netuid, new, &request.children)?;
     }

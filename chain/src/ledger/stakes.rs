@@ -377,12 +377,19 @@ pub(crate) fn increase(
     coldkey: &AccountId,
     amount: Alpha,
 ) {
+    let is_old = old_rules::emission::rounds_shares_apart(state);
+    add_share(state, &(netuid, *hotkey, *coldkey), amount, is_old);
+}
+
+/// [`increase`], for a caller that has read whether the network rounds shares in the old way.
+fn add_share(state: &mut Overlay<'_>, key: &ShareKey, amount: Alpha, is_old: bool) {
+    let &(netuid, ref hotkey, ref coldkey) = key;
     if amount.is_zero() {
         return;
     }
 
     let mut pool = share_pool(state, netuid, hotkey);
-    let share = if old_rules::emission::rounds_shares_apart(state) {
+    let share = if is_old {
         pool.deposit(share(state, netuid, hotkey, coldkey), amount)
     } else {
         // A penalty can leave a pool with shares but without value. They must get no part of the deposit.
@@ -425,10 +432,17 @@ fn close(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, pool: &mut Sh
 
 /// Removes a coldkey's whole stake with a hotkey, and returns the value of that stake.
 pub(crate) fn leave(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, coldkey: &AccountId) -> Alpha {
+    let is_old = old_rules::emission::rounds_shares_apart(state);
+    remove_share(state, &(netuid, *hotkey, *coldkey), is_old)
+}
+
+/// [`leave`], for a caller that has read whether the network rounds shares in the old way.
+fn remove_share(state: &mut Overlay<'_>, key: &ShareKey, is_old: bool) -> Alpha {
+    let &(netuid, ref hotkey, ref coldkey) = key;
     let mut pool = share_pool(state, netuid, hotkey);
     let share = share(state, netuid, hotkey, coldkey);
     let worth = pool.value_of(share);
-    if !worth.is_zero() && !old_rules::emission::rounds_shares_apart(state) {
+    if !worth.is_zero() && !is_old {
         decrease(state, netuid, hotkey, coldkey, worth);
         return worth;
     }
@@ -543,7 +557,8 @@ pub(crate) fn move_stakes(
 
     // The order decides who gets the units that rounding leaves.
     let mut coldkeys: Vec<AccountId> = holders(state, netuid, old).collect();
-    if !old_rules::keys::has_first_hotkey_swaps(state) {
+    let is_old = old_rules::emission::rounds_shares_apart(state);
+    if !is_old {
         coldkeys.sort_by_cached_key(AccountId::storage_order);
     }
 
@@ -553,8 +568,8 @@ pub(crate) fn move_stakes(
         }
 
         // Each withdrawal slightly changes the value of the remaining shares, so the values cannot be read in advance.
-        let value = leave(state, netuid, old, &coldkey);
-        increase(state, netuid, new, &coldkey, value);
+        let value = remove_share(state, &(netuid, *old, coldkey), is_old);
+        add_share(state, &(netuid, *new, coldkey), value, is_old);
         moved = moved.saturating_add(value.units().into());
     }
 

@@ -203,7 +203,8 @@ pub(crate) fn swap_hotkey(
     let cost = if swap.netuid.is_some() { network.key_swap_on_subnet_cost } else { network.key_swap_cost };
     let limited_subnets = check_intervals(state, now, origin, swap)?;
     let mut events = vec![pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?];
-    if old_rules::keys::has_first_hotkey_swaps(state) {
+    let is_old = old_rules::keys::has_first_hotkey_swaps(state);
+    if is_old {
         swaps::set_clock(state, origin, now);
     } else {
         protect_stakers(state, now, origin, swap)?;
@@ -218,7 +219,7 @@ pub(crate) fn swap_hotkey(
     // The swap on one subnet.
     if let Some(netuid) = swap.netuid {
         stakes::own(state, swap.new, origin);
-        events.extend(swap_on(state, netuid, swap, staying, now)?);
+        events.extend(swap_on(state, netuid, swap, staying, is_old, now)?);
         swaps::set_subnet_clock(state, netuid, origin, now);
         records::swap_hotkey(state, netuid, swap.old, swap.new);
         events.push(Event::HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid });
@@ -233,7 +234,7 @@ pub(crate) fn swap_hotkey(
         {
             records::swap_hotkey(state, netuid, swap.old, swap.new);
         }
-        events.extend(swap_on(state, netuid, swap, staying, now)?);
+        events.extend(swap_on(state, netuid, swap, staying, is_old, now)?);
     }
 
     for netuid in limited_subnets {
@@ -398,17 +399,24 @@ fn check_keys(state: &dyn StateRead, origin: &AccountId, swap: &Swap<'_>) -> Res
     check_hotkey(state, origin, new)
 }
 
-/// Moves everything on one subnet.
-fn swap_on(state: &mut Overlay<'_>, netuid: u16, swap: &Swap<'_>, staying: Staying, now: u64) -> CallResult {
+/// Moves everything on one subnet. `is_old` asks for the swap of the runtimes before 608.
+fn swap_on(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    swap: &Swap<'_>,
+    staying: Staying,
+    is_old: bool,
+    now: u64,
+) -> CallResult {
     let Swap { old, new, keep_stake, .. } = *swap;
 
     let moves_links = staying.links.is_none_or(|first| netuid < first);
     if moves_links {
-        children::rename(state, netuid, old, new)?;
+        children::rename(state, netuid, old, new, is_old)?;
     }
 
     let mut events = Vec::new();
-    if old_rules::keys::has_first_hotkey_swaps(state) {
+    if is_old {
         let moves_locks = staying.locks.is_none_or(|first| netuid < first);
         let old_swap = old_rules::hotkey_swaps::Swap { old, new, keep_stake, moves_links, moves_locks };
         old_swap.move_roles(state, netuid, now);

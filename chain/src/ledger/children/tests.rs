@@ -153,8 +153,8 @@ fn a_hotkey_that_is_replaced_hands_everything_over() {
     set(&mut state, NETUID, &old, links(&[(1, "//a")]));
     request(&mut state, NETUID, &old, links(&[(2, "//b")]), 5).expect("room");
     set_take(&mut state, NETUID, &old, 9);
-    assert_eq!(rename(&mut state, NETUID, &old, &account("//a")), Err(CallError::InvalidChild));
-    assert_eq!(rename(&mut state, NETUID, &old, &new), Ok(()));
+    assert_eq!(rename(&mut state, NETUID, &old, &account("//a"), true), Err(CallError::InvalidChild));
+    assert_eq!(rename(&mut state, NETUID, &old, &new, true), Ok(()));
     assert_eq!(children(&state, NETUID, &new), links(&[(1, "//a")]));
     assert_eq!(children(&state, NETUID, &account("//parent")), vec![(HALF, new)]);
     assert_eq!(parents(&state, NETUID, &account("//a")), vec![(1, new)]);
@@ -169,7 +169,7 @@ fn requests_for_children_follow_a_swapped_hotkey() {
     let mut state = started(&base, true);
     let (old, new, parent) = (account("//old"), account("//new"), account("//parent"));
     request(&mut state, NETUID, &parent, vec![(HALF, old), (1, account("//a"))], 5).expect("room");
-    assert_eq!(rename(&mut state, NETUID, &old, &new), Ok(()));
+    assert_eq!(rename(&mut state, NETUID, &old, &new, true), Ok(()));
     let asked = pending(&state, NETUID, &parent).map(|pending| pending.children);
     assert_eq!(asked, Some(vec![(HALF, new), (1, account("//a"))]));
 }
@@ -181,7 +181,7 @@ fn parents_cannot_prevent_a_swap() {
     let (old, new, stranger) = (account("//old"), account("//new"), account("//stranger"));
     request(&mut state, NETUID, &old, vec![(1, stranger)], 5).expect("room");
     set(&mut state, NETUID, &stranger, vec![(1, old)]);
-    assert_eq!(rename(&mut state, NETUID, &old, &new), Ok(()));
+    assert_eq!(rename(&mut state, NETUID, &old, &new, true), Ok(()));
     assert_eq!(parents(&state, NETUID, &new), vec![(1, stranger)]);
     assert_eq!(grant_requests(&mut state, NETUID, u64::MAX), [], "the request is dropped");
 }
