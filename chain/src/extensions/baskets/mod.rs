@@ -139,6 +139,11 @@ pub(crate) fn prepare(state: &mut Overlay<'_>, origin: &AccountId, call: &Call) 
     if sells_alpha && !old_rules::emission::settles_before_sales(state) {
         return Ok(Vec::new());
     }
+    if matches!(call, Call::SwapHotkeyV2 { keep_stake: true, .. })
+        && !old_rules::keys::has_first_hotkey_swaps(state)
+    {
+        return Ok(Vec::new());
+    }
 
     Ok(changed_on_root(call).filter_map(|hotkey| baskets::settle(state, hotkey)).collect())
 }

@@ -553,3 +553,17 @@ fn under_runtime_608_a_move_to_root_settles_the_basket_after_its_sale() {
         );
     }
 }
+
+#[test]
+fn from_runtime_608_on_a_hotkey_swap_that_keeps_the_stake_settles_nothing() {
+    let waiting = [Bare::of_495(), of_608()].map(|mut net| {
+        net.earn("//val-b", 1, Alpha::whole(10));
+        let new_hotkey = account("//new");
+        net.must(
+            "//Ferdie",
+            Call::SwapHotkeyV2 { hotkey: val(), new_hotkey, netuid: None, keep_stake: true },
+        );
+        baskets::waiting(&net.state, &val())
+    });
+    assert_eq!(waiting, [vec![], vec![(1, Alpha::whole(10))]]);
+}

@@ -266,9 +266,10 @@ pub(super) fn return_per_1000(daily: U64F64, take: u16, stake: Tao) -> u64 {
     daily.mul(without_take).div(U64F64::from_ratio(stake.units(), 1_000 * RAO_PER_TAO)).to_u64()
 }
 
-/// The price of a subnet's alpha in RAO; 0 if there is no such subnet.
+/// The price of a subnet's alpha in RAO. A subnet that does not exist has the price of root (matches subtensor).
 pub(super) fn price(at: &BlockState<'_>, netuid: u16) -> u64 {
-    subnets::state_of(at.state, netuid).map_or(0, |subnet| Price::from(subnet.pool.price()).rao)
+    let missing = if old_rules::apply(at.state) { 0 } else { RAO_PER_TAO };
+    subnets::state_of(at.state, netuid).map_or(missing, |subnet| Price::from(subnet.pool.price()).rao)
 }
 
 /// The prices of all subnets.
