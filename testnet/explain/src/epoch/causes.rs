@@ -35,6 +35,7 @@ use taonet_chain::{
         added_params, emission, neurons, stakes,
         subnets::{self, ROOT},
     },
+    params::changes::Change,
     query,
     state::StateRead,
 };
@@ -237,11 +238,17 @@ impl<'e> Causes<'e> {
             epoch.payments.iter().filter(is_own).map(|paid| paid.amount).sum()
         };
 
+        let has_paid_parents = |neuron: &Neuron| {
+            let own = epoch.shared.iter().filter(|child| child.uid == Some(neuron.uid));
+            own.flat_map(|child| &child.parents).any(|(_, part)| *part > 0)
+        };
+
         match (who.role, neuron) {
             _ if self.staked_after_epoch(who) => 0,
             (Role::Owner, _) => epoch.sums.owner,
             (Role::Miner, _) => sum(&[paid_as::INCENTIVE]),
-            (Role::Validator, Some(neuron)) if self.is_child(neuron) => neuron.validated,
+            // A child has earned what it passes on.
+            (Role::Validator, Some(neuron)) if has_paid_parents(neuron) => neuron.validated,
             (Role::Validator, _) => sum(&paid_as::DIVIDENDS),
             (Role::Staker, _) => sum(&[paid_as::STAKERS]),
             (Role::RootStaker, _) => sum(&[paid_as::ROOT_STAKERS]),
@@ -452,7 +459,7 @@ impl<'e> Causes<'e> {
             Role::Owner => epoch.pending.owner as f64 / (emitted * part),
             _ => epoch.pending.miners as f64 / (emitted * part_of(Role::Miner, split).1),
         };
-        let partly = "in some of the epoch's blocks, the subnet emitted no alpha or had a different split";
+        let partly = "in some of the epoch's blocks, the subnet emitted less alpha or had a different split";
         let mut losses =
             vec![(Baseline::FullEmissions, Loss::new(filled, self.stopped().unwrap_or(partly.into())))];
 
@@ -467,13 +474,19 @@ impl<'e> Causes<'e> {
             losses.extend(self.low_prices().map(|cause| (Baseline::FullEmissions, Loss::new(0.0, cause))));
         }
         if role == Role::Miner {
-            let left = ratio(epoch.sums.miners, epoch.neurons.iter().map(|neuron| neuron.mined).sum());
+            let mined = epoch.neurons.iter().map(|neuron| neuron.mined).sum();
+            let left = ratio(epoch.sums.miners, mined);
             let withheld = format!(
                 "the owner's hotkeys have {} of the incentive, which is withheld",
                 percent(1.0 - left)
             );
             losses.push((Baseline::FullEmissions, Loss::new(left, withheld)));
 
+            // Where unearned alpha is recycled, it is a payment, and not in `epoch.unearned`.
+            if added_params::runtime(self.before).has_change(Change::DividendsBySource) {
+                let left = ratio(mined, epoch.pending.miners);
+                losses.push((Baseline::FullEmissions, Loss::new(left, IDLE_MECHANISM)));
+            }
             for unearned in &epoch.unearned {
                 if [ABOVE_HALF, IDLE_MECHANISM].contains(&unearned.because) {
                     let left = 1.0 - ratio(unearned.amount, epoch.pending.miners);

@@ -221,7 +221,8 @@ impl Facts {
         let rules = |state| {
             let price = subnets::state_of(state, NETUID).map(|one| one.moving_price.to_bits() > 1 << 32);
             let is_open = params::subnet(state, NETUID).registration_allowed;
-            (emission::split(state, NETUID), is_open, price, params::network(state).tao_weight)
+            let alpha = crate::emission::alpha_per_block(state, NETUID);
+            (emission::split(state, NETUID), alpha, is_open, price, params::network(state).tao_weight)
         };
         rules(&self.start) != rules(&self.before)
     }
