@@ -16,7 +16,6 @@ from eth_account import Account
 from eth_utils import function_abi_to_4byte_selector, get_abi_input_types, get_abi_output_types, to_checksum_address
 
 
-
 def plain(kind):
     """A valid argument. Every number is 0, so a netuid is that of root."""
     if kind.endswith("]"):

@@ -27,7 +27,7 @@ use taonet_node::{NodeConfig, store::RocksStore};
 use taonet_subnets::amount::Tao;
 use values::{Cases, IPV6, account, cases};
 
-const UP: &str = "--name lab --nodes 1 --blocks manual --no-sync --bare --sdk-port 0 --runtime latest";
+const UP: &str = "--name lab --nodes 1 --blocks manual --no-sync --bare --sdk-port 0 --runtime 608";
 
 /// The tempo of the subnet.
 const TEMPO: u64 = 20;
