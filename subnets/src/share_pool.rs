@@ -157,6 +157,16 @@ impl SharePool {
         Some(self.replace(share, rest))
     }
 
+    /// Removes a whole share from the pool and from its denominator, and returns the value of that share. A swap of
+    /// hotkeys does this, so that no remainder stays with the old hotkey.
+    pub fn take_out(&mut self, share: SafeFloat) -> Alpha {
+        let value = self.value_of(share);
+        self.value = self.value.saturating_sub(value);
+        self.denominator = self.denominator.minus(share).unwrap_or_default();
+        self.replace(share, SafeFloat::ZERO);
+        value
+    }
+
     /// [`SharePool::credit`] under the runtimes 425 and 495.
     #[must_use = "the share must be stored"]
     pub fn deposit(&mut self, share: SafeFloat, amount: Alpha) -> SafeFloat {
@@ -468,6 +478,26 @@ mod tests {
         assert_eq!(pool.debit(large, pool.value.saturating_add(Alpha::new(1))), None);
         assert_eq!(pool.debit(large, pool.value), Some(SafeFloat::ZERO));
         assert!(pool.is_spent());
+    }
+
+    #[test]
+    fn a_share_that_is_taken_out_leaves_the_denominator_in_one_step() {
+        // A debit of the whole value takes two steps, and can round differently.
+        let differs = (1..200u64).filter(|n| {
+            let mut pool = SharePool::default();
+            let _staying = pool.credit(SafeFloat::ZERO, Alpha::new(386_469_670));
+            pool.distribute(Alpha::new(1_234_567));
+            let share = pool.credit(SafeFloat::ZERO, Alpha::new(9_000_000_007 * n));
+            pool.distribute(Alpha::new(7_654_321));
+
+            let (before, mut debited) = (pool, pool);
+            assert_eq!(pool.take_out(share), before.value_of(share));
+            assert_eq!(Some(pool.denominator), before.denominator.minus(share));
+            assert_eq!(debited.debit(share, before.value_of(share)), Some(SafeFloat::ZERO));
+            assert_eq!(pool.value, debited.value);
+            pool.denominator != debited.denominator
+        });
+        assert_ne!(differs.count(), 0);
     }
 
     #[test]

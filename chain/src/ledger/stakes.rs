@@ -452,6 +452,19 @@ fn remove_share(state: &mut Overlay<'_>, key: &ShareKey, is_old: bool) -> Alpha 
     worth
 }
 
+/// Like [`leave`], but the denominator loses exactly the share ([`SharePool::take_out`]).
+fn take_out(state: &mut Overlay<'_>, key: &ShareKey) -> Alpha {
+    let &(netuid, ref hotkey, ref coldkey) = key;
+    let mut pool = share_pool(state, netuid, hotkey);
+    let value = pool.take_out(share(state, netuid, hotkey, coldkey));
+
+    if pool.denominator.is_zero() {
+        close(state, netuid, hotkey, &mut pool);
+    }
+    put(state, *key, &pool, SafeFloat::ZERO);
+    value
+}
+
 /// Adds `amount` to a hotkey's share pool. Every stake in the pool gains value in proportion to its size.
 pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, amount: Alpha) {
     if !amount.is_zero() {
@@ -568,7 +581,8 @@ pub(crate) fn move_stakes(
         }
 
         // Each withdrawal slightly changes the value of the remaining shares, so the values cannot be read in advance.
-        let value = remove_share(state, &(netuid, *old, coldkey), is_old);
+        let key = (netuid, *old, coldkey);
+        let value = if is_old { remove_share(state, &key, is_old) } else { take_out(state, &key) };
         add_share(state, &(netuid, *new, coldkey), value, is_old);
         moved = moved.saturating_add(value.units().into());
     }
