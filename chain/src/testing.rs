@@ -56,7 +56,7 @@ pub(crate) fn chain_of(revision: Revision) -> MemoryChain {
 
 /// The dev genesis under the newest runtime, whose rules the code implements.
 pub(crate) fn newest_genesis() -> Genesis {
-    dev_genesis().with_runtime(Runtime::NEWEST)
+    dev_genesis().with_runtime(Runtime::LATEST)
 }
 
 /// A dev chain under the newest runtime, at block 0.
@@ -64,14 +64,14 @@ pub(crate) fn newest_chain() -> MemoryChain {
     MemoryChain::new(&newest_genesis()).expect("the preset builds")
 }
 
-/// The dev genesis under the runtime and the revision of a new network.
-pub(crate) fn latest_genesis() -> Genesis {
-    dev_genesis().with_runtime(Runtime::LATEST)
+/// The dev genesis under runtime 495.
+pub(crate) fn genesis_of_495() -> Genesis {
+    dev_genesis().with_runtime(Runtime::up_to(495))
 }
 
-/// A dev chain under the runtime of a new network, at block 0.
-pub(crate) fn latest_chain() -> MemoryChain {
-    MemoryChain::new(&latest_genesis()).expect("the preset builds")
+/// A dev chain under runtime 495, at block 0.
+pub(crate) fn chain_of_495() -> MemoryChain {
+    MemoryChain::new(&genesis_of_495()).expect("the preset builds")
 }
 
 /// The state of a dev chain at block 0.

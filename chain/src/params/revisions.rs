@@ -136,6 +136,11 @@ impl Runtime {
     pub const fn runs_under(&self, revision: Revision) -> bool {
         self.number < 608 || revision.has(Correction::Runtime608)
     }
+
+    /// The newest runtime that a network of this revision can follow.
+    pub fn latest_under(revision: Revision) -> &'static Runtime {
+        Runtime::ALL.iter().rfind(|runtime| runtime.runs_under(revision)).unwrap_or(Runtime::FIRST)
+    }
 }
 
 /// A revision that this program knows.

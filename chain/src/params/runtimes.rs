@@ -249,29 +249,30 @@ impl Runtime {
     /// The runtime of a genesis that names none.
     pub const FIRST: &Runtime = &Runtime::ALL[0];
 
-    /// The runtime of a new network, which `latest` also names.
-    pub const LATEST: &Runtime = &R495;
-
-    /// The newest runtime, whose rules the code implements.
-    pub const NEWEST: &Runtime = &Runtime::ALL[Runtime::ALL.len() - 1];
+    /// The newest runtime. The code implements its rules, a new network has it, and `latest` names it.
+    pub const LATEST: &Runtime = &Runtime::ALL[Runtime::ALL.len() - 1];
 
     /// The runtime with exactly this number.
     pub(crate) fn by_number(number: u16) -> Option<&'static Runtime> {
         Runtime::ALL.iter().find(|runtime| runtime.number == number)
     }
 
-    /// The runtime with this number, or that of a new network for `latest`.
+    /// The runtime with this number, or the newest for `latest`.
     ///
     /// # Errors
     /// A sentence that lists the runtimes.
     pub fn parse(text: &str) -> Result<&'static Runtime, String> {
-        let trimmed = text.trim();
-        if trimmed.eq_ignore_ascii_case("latest") {
+        if Runtime::is_latest(text) {
             return Ok(Runtime::LATEST);
         }
 
-        let found = trimmed.parse().ok().and_then(Runtime::by_number);
+        let found = text.trim().parse().ok().and_then(Runtime::by_number);
         found.ok_or_else(|| format!("there is no runtime `{text}`; {}", Runtime::choices()))
+    }
+
+    /// Whether `text` is the word `latest`.
+    pub fn is_latest(text: &str) -> bool {
+        text.trim().eq_ignore_ascii_case("latest")
     }
 
     /// Lists the numbers of all runtimes, for an error.

@@ -6,7 +6,7 @@ use taonet_subnets::amount::Tao;
 
 /// The maximum number of subnets. `//large` has as many stakes as an immediate swap can move.
 pub(crate) fn crowded() -> MemoryState {
-    let mut state = MemoryChain::new(&genesis().with_runtime(Runtime::NEWEST)).expect("it builds").state;
+    let mut state = MemoryChain::new(&genesis().with_runtime(Runtime::LATEST)).expect("it builds").state;
     let large = account("//large");
     apply(&mut state, 1, &account("//Alice"), &Call::Transfer { to: large, amount: Tao::whole(2_000) });
 

@@ -159,7 +159,7 @@ fn setters() {
 
 #[test]
 fn each_difficulty_has_its_own_rate_limit_and_is_listed_as_the_owners() {
-    let mut chain = network(Runtime::LATEST, Revision::LATEST);
+    let mut chain = network(Runtime::up_to(495), Revision::LATEST);
     given(&mut chain, "owner_hyperparam_rate_limit=2");
     for name in ["difficulty", "min_difficulty"] {
         let lower = set(&format!("{name}=5"));
@@ -174,9 +174,9 @@ fn each_difficulty_has_its_own_rate_limit_and_is_listed_as_the_owners() {
 #[track_caller]
 fn compare(setup: fn(&mut MemoryChain), signer: &str, tried: Call, expected: &str) {
     let rules = [
-        (Runtime::LATEST, Revision::FIRST),
+        (Runtime::up_to(495), Revision::FIRST),
         (Runtime::FIRST, Revision::LATEST),
-        (Runtime::LATEST, Revision::LATEST),
+        (Runtime::up_to(495), Revision::LATEST),
     ];
     let results = rules.map(|(runtime, revision)| {
         let mut chain = network(runtime, revision);
@@ -340,7 +340,8 @@ fn extrinsics() {
         (([19u8, 72], 1u16, 11u16).encode(), Err(InvalidValue), Err(InvalidValue)),
         (register, Ok(()), Ok(())),
     ];
-    let mut chains = [Revision::FIRST, Revision::LATEST].map(|revision| network(Runtime::LATEST, revision));
+    let mut chains =
+        [Revision::FIRST, Revision::LATEST].map(|revision| network(Runtime::up_to(495), revision));
     for (bytes, old, new) in rows {
         let send = |chain: &mut MemoryChain| {
             let transaction = extrinsic(chain, OWNER, SPEC_VERSION, &bytes);

@@ -30,7 +30,7 @@ fn results_of<T: Debug + PartialEq>(
     story: impl Fn(&mut Bare) -> T,
 ) -> [T; 3] {
     let [first, of_425] = revisions(Runtime::FIRST, &change, &story);
-    let [again, of_495] = revisions(Runtime::LATEST, &change, &story);
+    let [again, of_495] = revisions(Runtime::up_to(495), &change, &story);
     assert_eq!(first, again, "the runtimes differ under the first revision");
     [first, of_425, of_495]
 }
@@ -51,7 +51,7 @@ fn revisions<T>(
 }
 
 fn under_495<T>(story: impl Fn(&mut Bare) -> T) -> [T; 2] {
-    revisions(Runtime::LATEST, |genesis| genesis, story)
+    revisions(Runtime::up_to(495), |genesis| genesis, story)
 }
 
 impl Bare {

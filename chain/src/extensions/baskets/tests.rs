@@ -492,7 +492,7 @@ fn random_histories_pay_out_the_whole_basket() {
 
 /// A network with runtime 608 before its first block.
 fn of_608() -> Bare {
-    let genesis = genesis_495().with_runtime(Runtime::NEWEST);
+    let genesis = genesis_495().with_runtime(Runtime::LATEST);
     Bare { state: MemoryChain::new(&genesis).expect("the genesis builds").state, block: block(0) }
 }
 
@@ -540,7 +540,7 @@ fn under_runtime_608_a_move_to_root_settles_the_basket_after_its_sale() {
     let swap = Call::SwapStake { hotkey: val(), origin_netuid: 1, destination_netuid: ROOT, amount };
 
     for call in [swap, Call::UnstakeAllAlpha { hotkey: val(), min_received: Tao::ZERO }] {
-        let genesis = genesis_495().with_runtime(Runtime::NEWEST);
+        let genesis = genesis_495().with_runtime(Runtime::LATEST);
         let mut net =
             Bare { state: MemoryChain::new(&genesis).expect("the genesis builds").state, block: block(0) };
         net.earn("//val-b", 1, Alpha::whole(10));

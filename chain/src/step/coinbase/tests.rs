@@ -11,7 +11,7 @@ use crate::{
     params::{ParamId, revisions::Revision, runtimes::Runtime},
     state::{MemoryState, Overlay, StateRead},
     step::step,
-    testing::{account, block, call, dev_genesis, dev_state, latest_chain, latest_genesis},
+    testing::{account, block, call, chain_of_495, dev_genesis, dev_state, genesis_of_495},
     violations,
 };
 use taonet_subnets::{
@@ -34,7 +34,7 @@ fn with_reservoir(tao: u64, alpha: u64) -> Genesis {
 }
 
 fn of_subnet(values: &[(&str, &str)]) -> Genesis {
-    let mut genesis = latest_genesis();
+    let mut genesis = genesis_of_495();
     genesis.subnets[0].params.extend(values.iter().map(|(name, value)| ((*name).to_owned(), value.into())));
     genesis
 }
@@ -71,11 +71,11 @@ fn set_weights(state: &mut Overlay<'_>) {
 #[test]
 fn a_genesis_without_a_runtime_keeps_its_hash() {
     let plain = dev_genesis();
-    assert_eq!(latest_genesis().with_runtime(Runtime::FIRST).hash(), plain.hash());
-    assert_ne!(latest_genesis().hash(), plain.hash());
+    assert_eq!(genesis_of_495().with_runtime(Runtime::FIRST).hash(), plain.hash());
+    assert_ne!(genesis_of_495().hash(), plain.hash());
     let named = |line: &str| Genesis::from_toml(&format!("{line}\n{}", plain.to_toml()));
-    assert_eq!(named("runtime = 495").expect("a genesis").hash(), latest_genesis().hash());
-    assert_eq!(Genesis::from_toml(&latest_genesis().to_toml()).expect("a genesis").runtime().number, 495);
+    assert_eq!(named("runtime = 495").expect("a genesis").hash(), genesis_of_495().hash());
+    assert_eq!(Genesis::from_toml(&genesis_of_495().to_toml()).expect("a genesis").runtime().number, 495);
     let error = named("runtime = 430").and_then(|genesis| genesis.build().map(drop)).expect_err("unknown");
     assert!(error.to_string().contains("the runtimes are 425, 495"), "{error}");
 }
@@ -97,13 +97,13 @@ fn a_genesis_refuses_what_a_call_would_refuse() {
 
 #[test]
 fn the_owners_cut_of_a_genesis_becomes_a_split() {
-    assert_eq!(emission::split(&latest_chain().state, 1), Split::DEFAULT);
+    assert_eq!(emission::split(&chain_of_495().state, 1), Split::DEFAULT);
     assert_eq!(emission::split(&dev_state(), 1), Split::DEFAULT);
     assert_eq!(
         emission::split(&start(&of_subnet(&[("owner_cut_enabled", "false")])), 1),
         Split::with_owner_cut(0)
     );
-    let mut genesis = latest_genesis();
+    let mut genesis = genesis_of_495();
     with(&mut genesis, &[("subnet_owner_cut", "6553")]);
     assert_eq!(emission::split(&start(&genesis), 1), Split::with_owner_cut(6_553));
 }
@@ -135,7 +135,7 @@ fn errors_of_the_split() {
         (OWNER, set(None, ParamId::subnet_owner_cut, 0), Deprecated),
         (OWNER, set(Some(1), ParamId::owner_cut_enabled, 0), Deprecated),
     ];
-    let base = latest_chain().state;
+    let base = chain_of_495().state;
     for (signer, failing, error) in table {
         let mut state = Overlay::new(&base);
         assert_eq!(call(&mut state, 1, signer, &failing), Err(error), "{failing:?}");
@@ -151,7 +151,7 @@ fn errors_of_the_split() {
 
 #[test]
 fn one_call_keeps_the_other_slots_and_one_clears_them() {
-    let base = latest_chain().state;
+    let base = chain_of_495().state;
     let mut state = Overlay::new(&base);
     let [_, _, owner, validator, miner] = Split::DEFAULT.parts();
     let moved = Call::SetEmissionWeights { netuid: 1, uids: vec![2, 0], values: vec![owner - 7, 7] };
@@ -167,7 +167,7 @@ fn one_call_keeps_the_other_slots_and_one_clears_them() {
 
 #[test]
 fn an_owner_waits_between_two_splits() {
-    let mut genesis = latest_genesis();
+    let mut genesis = genesis_of_495();
     genesis.sudo = account("//Eve");
     let base = start(&genesis);
     let mut state = Overlay::new(&base);
@@ -180,7 +180,7 @@ fn an_owner_waits_between_two_splits() {
 
 #[test]
 fn a_block_is_divided_by_the_split() {
-    let base = latest_chain().state;
+    let base = chain_of_495().state;
     let mut state = Overlay::new(&base);
     call(&mut state, 0, OWNER, &replace(1, [10, 5, 15, 30])).expect("a split");
     let before = subnet(&state, 1);
@@ -251,15 +251,15 @@ fn an_epoch_with_the_default_split_rounds_as_under_425() {
         let earnings = epochs::with_budgets(&mut state, 1, &pending, run);
         (earnings.iter().map(|one| one.incentive.units()).sum::<u64>(), earnings, epochs::emission(&state, 1))
     };
-    let rounded = paid(latest_genesis(), 147_600_823_503);
+    let rounded = paid(genesis_of_495(), 147_600_823_503);
     assert_eq!(rounded, paid(dev_genesis(), 147_600_823_503));
     assert!(rounded.0 < 147_600_823_680, "{rounded:?}");
     let exact = [
-        paid(latest_genesis().with_revision("2".parse().expect("a revision")), 147_600_823_503),
+        paid(genesis_of_495().with_revision("2".parse().expect("a revision")), 147_600_823_503),
         paid(of_subnet(&[("split_owner", "10%")]), 147_600_823_503),
         // Root's part was recycled, or the split was another during a part of the tempo.
-        paid(latest_genesis(), 120_000_000_000),
-        paid(latest_genesis(), 180_000_000_000),
+        paid(genesis_of_495(), 120_000_000_000),
+        paid(genesis_of_495(), 180_000_000_000),
     ];
     assert_eq!(exact.map(|(mined, ..)| mined), [147_600_823_680; 4]);
 }
@@ -282,7 +282,7 @@ fn a_pool_without_an_injection_is_reweighed() {
 
 #[test]
 fn all_cuts_of_the_owner_count_against_the_refund() {
-    let base = latest_chain().state;
+    let base = chain_of_495().state;
     let refund = |cut: u64| {
         let mut state = Overlay::new(&base);
         call(&mut state, 5, "//Eve", &Call::RegisterNetwork { hotkey: account("//new") }).expect("created");
@@ -303,7 +303,7 @@ fn all_cuts_of_the_owner_count_against_the_refund() {
 
 #[test]
 fn the_gate_shares_the_tao_and_keeps_its_bar() {
-    let mut genesis = latest_genesis();
+    let mut genesis = genesis_of_495();
     with(&mut genesis, &[("subnet_moving_alpha", "0")]);
     let second =
         GenesisSubnet { netuid: 2, neurons: Vec::new(), stakes: Vec::new(), ..genesis.subnets[0].clone() };
@@ -373,7 +373,7 @@ fn setting_the_same_tempo_again_does_not_put_an_epoch_off() {
         ran
     };
     assert_eq!(epochs(dev_state()), [0u64; 0]);
-    assert_eq!(epochs(latest_chain().state), [21, 42]);
+    assert_eq!(epochs(chain_of_495().state), [21, 42]);
 }
 
 #[test]
@@ -397,7 +397,7 @@ fn governance_sets_how_many_mechanisms_there_can_be() {
 
 #[test]
 fn the_bar_avoids_an_overflow_only_with_fewer_than_100_subnets() {
-    let base = latest_chain().state;
+    let base = chain_of_495().state;
     let tiny = U64F64::from_ratio(1u64, 1_000_000_000u64);
 
     let bars = [99, 100].map(|count| {

@@ -95,7 +95,7 @@ fn full_name(name: &str) -> String {
 fn incompatible(sentence: String) -> ApiError {
     let remedy = format!(
         "The source network's runtime is too old or too new. The newest runtime that taonet knows is {}.",
-        Runtime::NEWEST.number
+        Runtime::LATEST.number
     );
     ApiError::named(Code::Unknown, ErrorName::OtherForm, sentence, &remedy)
 }
@@ -220,7 +220,7 @@ impl Source {
     pub(super) fn check_age(&self) -> Result<(), ApiError> {
         let version = self.spec_version;
         let wrong = self.differences().join("; ");
-        if wrong.is_empty() || self.is_taonet() || version >= Runtime::NEWEST.number.into() {
+        if wrong.is_empty() || self.is_taonet() || version >= Runtime::LATEST.number.into() {
             return Ok(());
         }
 

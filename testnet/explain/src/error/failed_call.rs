@@ -182,7 +182,7 @@ impl FailedCall<'_> {
             (EmissionWeightsDoNotSumToOne, _) => {
                 "Keep the parts within 100 % together. `taonet subnets split` shows the present ones.".into()
             }
-            (NeedsNewerRuntime, _) => format!("Start a new network with --runtime {}.", Runtime::NEWEST.number),
+            (NeedsNewerRuntime, _) => format!("Start a new network with --runtime {}.", Runtime::LATEST.number),
             (CanNotSetRootNetworkWeights, _) => super::ROOT_WEIGHTS_RETIRED.into(),
             (Deprecated, Call::SetParam { netuid, .. } | Call::DevSetParam { netuid, .. }) => {
                 let subnet = netuid.map_or_else(|| "SUBNET".to_owned(), |netuid| netuid.to_string());

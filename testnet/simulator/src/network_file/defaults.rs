@@ -1,7 +1,7 @@
 //! The two readings of a description. `up` and `start` recognize an existing chain by the hash of its genesis, so they
 //! also try the defaults with which 0.10.0 and earlier would have created it.
 
-use super::{HarnessError, NetworkSpec, keys::check_unambiguous};
+use super::{HarnessError, NetworkSpec, Preset, keys::check_unambiguous};
 use taonet_chain::{
     genesis::{ParamText, ParamTexts, REVISION, dumps},
     params::{Param, names, revisions::Revision, runtimes::Runtime},
@@ -13,18 +13,19 @@ pub enum Defaults {
     /// The defaults of a new network.
     #[default]
     Current,
-    /// All defaults of 0.10.0: the first runtime, committed weights that count an epoch before the SDK's, a preset
-    /// `mainnet` that adds nothing to a subnet, an ambiguous integer as a parameter's raw value, and an address as a
-    /// name.
+    /// All defaults of 0.10.0: the first runtime except for the demo, committed weights that count an epoch before the
+    /// SDK's, a preset `mainnet` that adds nothing to a subnet, an ambiguous integer as a parameter's raw value, and an
+    /// address as a name.
     Old,
 }
 
 impl Defaults {
     /// The runtime of a description that names none.
-    pub(crate) fn runtime(self) -> &'static Runtime {
-        match self {
-            Defaults::Current => Runtime::LATEST,
-            Defaults::Old => Runtime::FIRST,
+    pub(crate) fn runtime(self, preset: Preset, revision: Revision) -> &'static Runtime {
+        match (self, preset) {
+            (Defaults::Current, _) => Runtime::latest_under(revision),
+            (Defaults::Old, Preset::Demo) => Runtime::up_to(495),
+            (Defaults::Old, _) => Runtime::FIRST,
         }
     }
 
@@ -37,7 +38,7 @@ impl Defaults {
 impl NetworkSpec {
     /// Each reading of this description under which a chain of it can exist, newest first.
     pub fn readings(&self) -> Vec<NetworkSpec> {
-        // A chain that was started under `latest` keeps the revision of that time.
+        // A chain that was started under `latest` keeps the revision of that time, and so its runtime.
         let is_number = |text: &ParamText| text.0.parse::<u16>().is_ok();
         let names_revision = self.network.params.get(REVISION).is_some_and(is_number);
 

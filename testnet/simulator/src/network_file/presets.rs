@@ -1,7 +1,6 @@
 //! The presets that a network file and `taonet up --preset` can name.
 
 use serde::{Deserialize, Serialize};
-use taonet_chain::params::runtimes::Runtime;
 
 /// The block time of [`Preset::Sdk`], in milliseconds. Programs that use the official Bittensor SDK poll for a new
 /// block only every few seconds.
@@ -10,14 +9,11 @@ pub const SDK_SLOT_MS: u64 = 1_000;
 /// The tempo of [`Preset::Sdk`]. Programs that use the official SDK set weights every hundred blocks.
 pub const SDK_TEMPO: u16 = 100;
 
-/// The demo keeps this runtime when a newer one is added, because the lessons print its numbers.
-const DEMO_RUNTIME: u16 = 495;
-
 /// The parameters and the timing that a network starts from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Preset {
-    /// A development network under the runtime of the lessons.
+    /// The development network of the lessons.
     Demo,
     /// A development network: four blocks a second, short tempos, and weights without commit-reveal or rate limits.
     #[default]
@@ -48,11 +44,6 @@ impl Preset {
             Preset::Mainnet => "mainnet",
             Preset::Sdk => "sdk",
         }
-    }
-
-    /// The runtime that the preset selects, unless the user names another.
-    pub fn runtime(self) -> Option<&'static Runtime> {
-        Runtime::ALL.iter().find(|runtime| self == Preset::Demo && runtime.number == DEMO_RUNTIME)
     }
 
     /// Whether this is `dev`, or a preset that is derived from it.

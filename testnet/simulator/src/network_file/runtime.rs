@@ -1,22 +1,11 @@
 //! The runtime and the revision of a network under test. A description keeps them among the parameters of the network.
 
-use super::{NetworkSettings, NetworkSpec, Preset};
+use super::{NetworkSpec, Preset};
 use taonet_chain::{
     Genesis, GenesisError,
     genesis::{ParamTexts, REVISION, RUNTIME},
     params::{revisions::Revision, runtimes::Runtime},
 };
-
-impl NetworkSettings {
-    /// The parameters that the genesis gets: `params`, with the preset's runtime unless they name another.
-    pub fn chain_params(&self) -> ParamTexts {
-        let mut params = self.params.clone();
-        if let Some(runtime) = self.preset.runtime() {
-            params.entry(RUNTIME.to_owned()).or_insert_with(|| runtime.number.into());
-        }
-        params
-    }
-}
 
 impl NetworkSpec {
     /// The runtime whose rules the network follows.
@@ -26,7 +15,15 @@ impl NetworkSpec {
     }
 
     fn checked_runtime(&self) -> Result<&'static Runtime, GenesisError> {
-        Ok(Runtime::named_in(&self.network.chain_params())?.unwrap_or(self.network.defaults.runtime()))
+        let network = &self.network;
+        let revision = self.revision()?;
+        let is_latest = network.params.get(RUNTIME).is_some_and(|text| Runtime::is_latest(&text.0));
+
+        Ok(match Runtime::named_in(&network.params)? {
+            Some(_) if is_latest => Runtime::latest_under(revision),
+            Some(named) => named,
+            None => network.defaults.runtime(network.preset, revision),
+        })
     }
 
     /// The same network under the rules of `runtime`. Parameters that this runtime lacks are left out.
@@ -87,12 +84,12 @@ mod tests {
         let expected = genesis("");
         assert_eq!(expected.runtime(), Runtime::LATEST);
         for table in ["", "[network]\n", "[network.params]\n"] {
-            for name in ["495", "\"495\"", "\"latest\""] {
+            for name in ["608", "\"608\"", "\"latest\""] {
                 assert_eq!(genesis(&format!("{table}runtime = {name}\n")), expected);
             }
             assert_eq!(genesis(&format!("{table}runtime = 425\n")).runtime, Some(Runtime::FIRST));
         }
-        assert_eq!(genesis("runtime = 495\n[network]\nruntime = 495\n"), expected);
+        assert_eq!(genesis("runtime = 608\n[network]\nruntime = 608\n"), expected);
     }
 
     #[test]
@@ -102,6 +99,25 @@ mod tests {
             let text = format!("{table}revision = 1\n");
             assert_eq!(genesis(&text).revision, Some(Revision::FIRST));
             assert_eq!(through_scenario(&text).genesis(), Ok(genesis(&text)));
+        }
+    }
+
+    #[test]
+    fn a_file_with_an_older_revision_has_the_newest_runtime_of_that_revision() {
+        for revision in [1, 4] {
+            assert_eq!(genesis(&format!("revision = {revision}")).runtime().number, 495);
+            assert_eq!(genesis(&format!("revision = {revision}\nruntime = 425")).runtime().number, 425);
+        }
+        assert_eq!(genesis("revision = 5").runtime().number, 608);
+    }
+
+    #[test]
+    fn an_unchanged_file_describes_the_chain_that_an_earlier_release_made_of_it() {
+        for file in ["", "runtime = 'latest'", "network.preset = 'demo'", "network.preset = 'mainnet'"] {
+            let stored = file.replace("runtime = 'latest'", "");
+            let stored = genesis(&format!("runtime = 495\nrevision = 4\n{stored}\n{SUBNET}"));
+            let readings = read_setup(&format!("{file}\n{SUBNET}")).expect(file).readings();
+            assert!(readings.iter().any(|reading| reading.genesis().as_ref() == Ok(&stored)), "{file}");
         }
     }
 
@@ -144,7 +160,7 @@ mod tests {
     #[test]
     fn another_runtime_replaces_that_of_the_demo() {
         let demo = read_setup("network.preset = 'demo'").expect("valid");
-        assert_eq!(demo.genesis(), Ok(genesis("runtime = 495")));
+        assert_eq!(demo.genesis(), Ok(genesis("runtime = 608")));
         assert_eq!(demo.with_runtime(Runtime::FIRST).genesis(), Ok(genesis("runtime = 425")));
     }
 
@@ -160,8 +176,8 @@ mod tests {
         };
         let mainnet = || Sim::builder().preset(Preset::Mainnet);
         assert_eq!(settings(mainnet().runtime(425)), (425, 128, 32, 7));
-        assert_eq!(settings(mainnet()), (495, 160, 48, 7));
-        assert_eq!(settings(Sim::builder()), (495, 128, 32, 7));
+        assert_eq!(settings(mainnet()), (608, 160, 48, 7));
+        assert_eq!(settings(Sim::builder()), (608, 128, 32, 7));
         let maturity = |builder: Builder| params::network(start(builder.runtime(495)).state()).maturity_rate;
         assert_eq!([mainnet(), mainnet().param("revision", 1)].map(maturity), [311_622, 934_866]);
         let error = Sim::builder().runtime(500).build().map(drop).expect_err("no such runtime");

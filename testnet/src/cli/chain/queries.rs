@@ -519,7 +519,7 @@ async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
 
     let read = |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::baskets(state));
     let Some(all) = session.read_at(Some(height), read).await? else {
-        let remedy = "`taonet root claims` shows root dividends. Baskets require runtime 495.";
+        let remedy = "`taonet root claims` shows root dividends. Baskets require runtime 495 or later.";
         return Err(ApiError::not_found("this network's runtime does not support root baskets", remedy));
     };
 
@@ -671,7 +671,7 @@ async fn parameter(client: &Client, wanted: Parameter, names: &Names) -> Result<
             Err(error) => ApiError::not_found(error.sentence, &error.remedy),
             Ok(_) => ApiError::not_found(
                 format!("this network does not have the parameter `{name}`"),
-                &format!("Start a new network with --runtime {}.", Runtime::NEWEST.number),
+                &format!("Start a new network with --runtime {}.", Runtime::LATEST.number),
             ),
         });
     }

@@ -69,8 +69,8 @@ pub(crate) struct Up {
     /// The genesis to start from
     #[arg(long, value_parser = preset::parser(), default_value = Preset::Dev.name())]
     preset: Preset,
-    /// The Bittensor runtime whose rules apply: 425, 495 or 608; `latest` is still 495 [default: set by the file or the
-    /// fork, otherwise latest]
+    /// The Bittensor runtime whose rules apply: 425, 495, 608 or `latest` [default: set by the file or the fork,
+    /// otherwise latest]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
     /// The built-in subnets to start [default: text,hear,see]. With --bare, or if --run names only `tour`

@@ -35,8 +35,8 @@ const EPOCHS: u64 = 5;
 pub(crate) struct Compare {
     /// A scenario (its file, or the name of a bundled one), a file from `taonet fork`, or a node's URL with --netuid
     what: String,
-    /// Two runtimes to compare, such as 425,495. If you pass only one, it is compared with the runtime of the
-    /// scenario or fork; with --set, both runs use it [default without --set: 425,495]
+    /// Two runtimes to compare, such as 495,608. If you pass only one, it is compared with the runtime of the
+    /// scenario or fork; with --set, both runs use it [default without --set: 495,608]
     #[arg(long, value_name = "N[,N]", value_delimiter = ',', value_parser = Runtime::parse)]
     runtime: Vec<&'static Runtime>,
     /// Change a parameter in the second run, such as kappa=60%, or tour.kappa=60% for one subnet; repeatable
@@ -116,7 +116,7 @@ impl Compare {
             _ => {
                 return Err(CliError::usage(
                     "--runtime accepts at most two runtimes",
-                    "Pass two, as in --runtime 425,495.",
+                    "Pass two, as in --runtime 495,608.",
                 ));
             }
         };
@@ -125,7 +125,7 @@ impl Compare {
             let message = format!("both runs would use runtime {} with the same parameters", after.number);
             return Err(CliError::usage(
                 message,
-                "Pass two runtimes, as in --runtime 425,495, or add --set NAME=VALUE.",
+                "Pass two runtimes, as in --runtime 495,608, or add --set NAME=VALUE.",
             ));
         }
 

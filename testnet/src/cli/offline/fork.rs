@@ -273,9 +273,9 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
     };
 
     let source = record.source_runtime;
-    let newest = Runtime::NEWEST.number;
+    let newest = Runtime::LATEST.number;
     let mut sentences = Vec::new();
-    let is_newer = source > newest.into() && !Runtime::NEWEST.has_rules_of(source);
+    let is_newer = source > newest.into() && !Runtime::LATEST.has_rules_of(source);
     if !genesis.runtime().has_rules_of(source) {
         let newer = if is_newer {
             format!(", but taonet only supports runtimes up to {newest}")
@@ -321,8 +321,7 @@ pub(crate) fn announce(fork: &Fork, setup: &NetworkSpec, screen: &mut Screen) {
 
     let subnets = setup.genesis_without_additions().map(|genesis| genesis.subnets).unwrap_or_default();
     let of_subnet = subnets.iter().take(setup.subnets.len()).flat_map(|subnet| &subnet.params);
-    let of_network = setup.network.chain_params();
-    let params = of_network.iter().chain(of_subnet);
+    let params = setup.network.params.iter().chain(of_subnet);
     let params: Vec<String> = params.map(|(name, value)| format!("{name} = {}", value.0)).collect();
 
     for (title, list) in [("replaced", places), ("changed", params)] {

@@ -7,7 +7,7 @@ use taonet_testkit::{Backend, Sim, SubnetSpec, Testnet, block_on};
 fn start(backend: Backend) -> Result<Testnet> {
     let network = Sim::builder()
         .seed(7)
-        .runtime(495)
+        .runtime(608)
         .subnet(SubnetSpec::named("change").tempo(20))
         .validator("val-a", 6_000, "honest")
         .validator("val-b", 4_000, "honest")

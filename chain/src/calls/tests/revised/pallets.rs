@@ -43,9 +43,9 @@ fn remark() -> impl Encode {
 /// What the mempool says to an extrinsic of `//poor`, after these calls of `//Bob`. The order is that of [`results`].
 fn admitted(before: &[Call], sent: impl Encode) -> [Result<(), &'static str>; 3] {
     let networks = [
-        (Runtime::LATEST, Revision::FIRST),
+        (Runtime::up_to(495), Revision::FIRST),
         (Runtime::FIRST, Revision::LATEST),
-        (Runtime::LATEST, Revision::LATEST),
+        (Runtime::up_to(495), Revision::LATEST),
     ];
     networks.map(|(runtime, revision)| {
         let genesis = genesis_495().with_runtime(runtime).with_revision(revision);

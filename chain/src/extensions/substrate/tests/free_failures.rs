@@ -112,7 +112,7 @@ fn an_extrinsic_is_refused_or_fails_as_on_the_public_network() {
     for row in CASES.lines().skip(1) {
         let cells = Vec::from_iter(row.split('|').map(str::trim));
         let [settings, signer, name, error, of_425, of_495] = cells[..] else { panic!("{row}") };
-        for (runtime, expected) in [(Runtime::FIRST, of_425), (Runtime::LATEST, of_495)] {
+        for (runtime, expected) in [(Runtime::FIRST, of_425), (Runtime::up_to(495), of_495)] {
             let expected =
                 if expected.contains(' ') { expected.into() } else { format!("{expected} {error}") };
             let under = |revision| fate(&mut network(runtime, revision, settings), signer, &encoded(name));
@@ -136,7 +136,7 @@ fn only_runtime_425_lets_a_timelocked_commit_come_too_fast() {
     };
     let hidden = "commit_reveal_enabled=1";
     assert_eq!(twice(Runtime::FIRST, hidden, "timelock"), "failed CommittingWeightsTooFast");
-    assert_eq!(twice(Runtime::LATEST, hidden, "timelock"), "refused CommittingWeightsTooFast");
+    assert_eq!(twice(Runtime::up_to(495), hidden, "timelock"), "refused CommittingWeightsTooFast");
     assert_eq!(twice(Runtime::FIRST, hidden, "commit"), "refused CommittingWeightsTooFast");
     assert_eq!(twice(Runtime::FIRST, "", "set"), "refused SettingWeightsTooFast");
 }

@@ -9,9 +9,9 @@ use crate::{
     },
     ledger::{added_params, emission, params, subnets},
     memory::MemoryChain,
-    params::{Param, Scope, revisions::Revision, runtimes::Runtime},
+    params::{Param, Scope, revisions::Revision},
     state::Overlay,
-    testing::{account, call, chain_of, latest_genesis},
+    testing::{account, call, chain_of, genesis_of_495},
 };
 
 type Item = (Vec<u8>, Vec<u8>);
@@ -25,7 +25,7 @@ fn write(state: &mut Overlay<'_>, items: Vec<Item>) -> Result<(), CallError> {
 }
 
 fn newest() -> MemoryChain {
-    MemoryChain::new(&latest_genesis().with_runtime(Runtime::up_to(495))).expect("a preset")
+    MemoryChain::new(&genesis_of_495()).expect("a preset")
 }
 
 #[test]

@@ -8,8 +8,7 @@ use crate::{
         tests::{properties::Bare, *},
     },
     ledger::{records, suspension},
-    params::runtimes::Runtime,
-    testing::{extrinsic, newest_chain},
+    testing::{chain_of_495, extrinsic, newest_chain},
 };
 use CallError::*;
 use parity_scale_codec::Encode;
@@ -18,10 +17,6 @@ const OLD: &str = "//Ferdie";
 
 fn network() -> Bare {
     Bare { state: newest_chain().state, block: block(1) }
-}
-
-fn chain_of_495() -> MemoryChain {
-    MemoryChain::new(&dev_genesis().with_runtime(Runtime::up_to(495))).expect("the preset builds")
 }
 
 fn swap_now(new: &str) -> Call {

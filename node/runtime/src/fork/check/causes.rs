@@ -138,7 +138,7 @@ fn other_runtime(replay: &Replay, theirs: u32) -> Option<String> {
     }
 
     let number = own.number;
-    Some(if theirs > Runtime::NEWEST.number.into() {
+    Some(if theirs > Runtime::LATEST.number.into() {
         format!(
             "The source ran a newer runtime ({theirs}), but the fork follows runtime {number}, the newest that \
              taonet knows."

@@ -208,7 +208,7 @@ impl Fork {
         setup: &NetworkSpec,
         described: &Genesis,
     ) -> Result<Genesis, String> {
-        let named = setup.network.chain_params();
+        let named = &setup.network.params;
         if named.contains_key(RUNTIME) {
             genesis = genesis.with_runtime(described.runtime());
             genesis.runtime = Some(described.runtime());

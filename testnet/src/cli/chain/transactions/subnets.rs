@@ -306,7 +306,7 @@ async fn how_to_allow_work(session: &Session, netuid: u16, settings: &[String]) 
     let set = |setting| session.names.signed_command(&format!("hparams set {setting}"), &sudo);
     let retry = session.names.command_line().retry_after(&Vec::from_iter(settings.iter().map(set)));
     Ok(format!(
-        "On runtime 495, use `subnets register --pow` instead. Only sudo can enable this legacy form of \
+        "From runtime 495 on, use `subnets register --pow` instead. Only sudo can enable this legacy form of \
          proof of work. {retry}"
     ))
 }

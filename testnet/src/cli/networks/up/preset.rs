@@ -35,7 +35,6 @@ fn help(preset: Preset) -> &'static str {
 impl Up {
     /// Sets the options that the preset stands for.
     pub(super) fn apply_preset(&mut self) {
-        self.runtime = self.runtime.or(self.preset.runtime());
         if self.preset == Preset::Sdk {
             self.blocks = Some(Pace::Sdk);
         }

@@ -4,11 +4,11 @@ use super::*;
 use crate::{
     CallError::{self, *},
     contracts, hooks,
-    testing::latest_chain,
+    testing::newest_chain,
 };
 
 fn world(precompile: u16) -> World {
-    let mut world = World { chain: latest_chain(), precompile, checked: BTreeSet::new() };
+    let mut world = World { chain: newest_chain(), precompile, checked: BTreeSet::new() };
     world.native("//Bob", &Call::DevSetParam { netuid: None, param: ParamId::all_precompiles, value: 1 });
     world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
     world
@@ -27,7 +27,7 @@ fn error_of(execution: &Execution) -> Option<CallError> {
 
 #[test]
 fn the_chain_id_the_price_and_the_gas_of_a_message() {
-    let state = latest_chain().state;
+    let state = newest_chain().state;
     let good = Message {
         chain_id: 1337,
         to: Some(ME),
@@ -48,7 +48,7 @@ fn the_chain_id_the_price_and_the_gas_of_a_message() {
 
 #[test]
 fn a_heavy_message_has_more_than_a_third_of_the_gas_of_a_block() {
-    let chain = latest_chain();
+    let chain = newest_chain();
     let settings = params::settings(&chain.state);
     let with_gas = |gas_limit| {
         let message = Message { chain_id: 1337, to: Some(ME), gas_limit, ..Message::default() };
@@ -180,7 +180,7 @@ fn the_addresses_of_eip_55_have_valid_checksums() {
 
 #[test]
 fn a_block_covers_only_the_gas_that_earlier_messages_have_left() {
-    let chain = latest_chain();
+    let chain = newest_chain();
     let settings = params::settings(&chain.state);
     let with_gas = |gas_limit| {
         let message = Message {
