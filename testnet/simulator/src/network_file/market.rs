@@ -4,17 +4,20 @@
 //! 1. Two *placeholder* subnets without neurons or epochs stand for all others. Their moving prices are chosen so that
 //!    the subnet gets its share of the TAO, and never change. The smaller one is the bar of the emission gate.
 //! 2. Their owner has so much TAO that the issuance, and so the TAO of a block, is that of mainnet.
-//! 3. From there on only the chain's rules apply: a falling price lowers the share, for example.
+//! 3. The network gets mainnet's settings for the depth, the maturity and the tax of pools, if its runtime has them and
+//!    the description sets no others.
+//! 4. From there on only the chain's rules apply: a falling price lowers the share, for example.
 //!
-//! The figures are those of mainnet at block 8,791,253, on 7 August 2026, from the file
-//! `registry/native/finney-subnets.json` of JSONbored/metagraphed. Medians are over the 75 subnets that got TAO.
+//! The default subnet has the medians of the 75 subnets that got TAO at mainnet's block 8,791,253, on 7 August 2026,
+//! from the file `registry/native/finney-subnets.json` of JSONbored/metagraphed.
 //!
 //! A market sets the default pool of its subnet. `mod.rs` derives the genesis with `check_market`, `enable_emission`
 //! and `add_market`.
 //! `sellers` describes the neurons' sales; `sellers.rs` defines its result. `WHOLE` is 100 % in billionths.
 //!
 //! The *emission gate* shifts TAO away from subnets with small shares. Its *bar* is the share of which exactly half
-//! passes the gate. What passes is then scaled up so that the shares sum to 1 again.
+//! passes the gate. What passes is then scaled up so that the shares sum to 1 again. A *discounted price* is what
+//! counts of a moving price for the share, which is less than all of it if the pool is shallow.
 
 use super::{
     HarnessError, NetworkSpec, Preset, Refusal, SubnetSpec, optional_text,
@@ -25,7 +28,7 @@ use std::{collections::BTreeMap, fmt, ops::RangeInclusive, str::FromStr};
 use taonet_chain::{
     AccountId, Genesis, Keypair,
     genesis::{CopiedEmission, GenesisAccount, GenesisSubnet, ParamText, ParamTexts, SubnetHistory},
-    params::{Param, ParamId, names, revisions::Correction},
+    params::{Param, ParamId, changes::Change, names, revisions::Correction, runtimes::Runtime},
 };
 use taonet_subnets::{
     amount::{Alpha, MAX_SUPPLY, Tao},
@@ -37,11 +40,8 @@ use taonet_subnets::{
 const MEDIAN_SHARE: Share = Share(2_100_000);
 const MEDIAN_PRICE: Tao = Tao::new(7_300_000);
 const MEDIAN_POOL: Tao = Tao::whole(9_000);
-const ISSUANCE: Tao = Tao::whole(11_207_000);
 /// The pool of a placeholder subnet at the price 1: half of the TAO in all real pools.
 const OTHER_POOL: Tao = Tao::whole(1_017_000);
-/// The bar of the emission gate, as a share of all moving prices.
-const BAR: f64 = 0.0082;
 /// No public figure says how much of their rewards neurons sell.
 const ASSUMED_SALES: Share = Share(WHOLE / 2);
 
@@ -50,6 +50,32 @@ const RANK: &str = "emission_bar_rank";
 
 /// The shares that a subnet can ask for: 0.001 % to 50 %.
 const SHARES: RangeInclusive<u64> = WHOLE / 100_000..=WHOLE / 2;
+
+/// The parameters in which a market has mainnet's values under every preset.
+const POOL_SETTINGS: [ParamId; 3] =
+    [ParamId::flow_price_liquidity_k, ParamId::flow_price_maturity_lambda, ParamId::pool_liquidity_tax_bps];
+
+/// The rest of mainnet, at the time of a runtime. These figures enter the genesis hash, so they never change.
+#[derive(Clone, Copy)]
+struct Surroundings {
+    issuance: Tao,
+    /// The bar of the emission gate, as a share of all discounted prices.
+    bar: f64,
+    /// The least TAO in the pool of a placeholder. A deep pool keeps its discount while the emission fills it.
+    least_pool: Tao,
+}
+
+impl Surroundings {
+    fn under(runtime: &Runtime) -> Surroundings {
+        if runtime.has_change(Change::SharesByPool) {
+            // Block 9,855,423, on 2 January 2027.
+            Surroundings { issuance: Tao::whole(11_896_641), bar: 0.005, least_pool: Tao::whole(50_000) }
+        } else {
+            // Block 8,791,253.
+            Surroundings { issuance: Tao::whole(11_207_000), bar: 0.0082, least_pool: Tao::ZERO }
+        }
+    }
+}
 
 /// A part of a whole, from 0 to 100 %. It is parsed from text such as `0.5` or `50%`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -283,8 +309,8 @@ impl NetworkSpec {
         Ok(())
     }
 
-    /// Adds the placeholder subnets and their owner to a genesis that has the described subnets and accounts. Does
-    /// nothing if no subnet has a market.
+    /// Adds the settings of pools, the placeholder subnets and their owner to a genesis that has the described subnets
+    /// and accounts. Does nothing if no subnet has a market.
     pub(super) fn add_market(&self, genesis: &mut Genesis) -> Result<(), Refusal> {
         let mut placed = self.subnets.iter().filter_map(|subnet| Some((subnet, subnet.market.spec()?)));
         let Some((subnet, market)) = placed.next() else { return Ok(()) };
@@ -300,11 +326,19 @@ impl NetworkSpec {
             return Err(subnet.refusal(if subnet.started { "shares_per_unit" } else { "started" }, sentence));
         }
 
-        // Find the prices of the placeholders at which the subnet gets its share.
+        let runtime = self.runtime();
+        let surroundings = Surroundings::under(runtime);
+        for (name, value) in runtime.live_settings {
+            if POOL_SETTINGS.iter().any(|id| id.name() == *name) {
+                genesis.params.entry((*name).to_owned()).or_insert_with(|| value.into());
+            }
+        }
+
+        // Find the discounted prices of the placeholders at which the subnet gets its share.
         let half_depth = half_depth(genesis);
         let price = |subnet: &SubnetSpec| {
             let (tao, alpha) = subnet.reserves();
-            discounted(tao.units() as f64 / alpha.units().max(1) as f64, tao, half_depth)
+            tao.units() as f64 / alpha.units().max(1) as f64 * depth_factor(tao, half_depth)
         };
         let rivals = self
             .subnets
@@ -312,8 +346,12 @@ impl NetworkSpec {
             .filter(|subnet| subnet.started && subnet.market.spec().is_none())
             .map(price)
             .collect();
-        let prices =
-            Prices { own: price(subnet), rivals, half_depth, has_gate: self.runtime().emission_gate };
+        let prices = Prices {
+            own: price(subnet),
+            rivals,
+            bar_share: surroundings.bar,
+            has_gate: runtime.emission_gate,
+        };
         let others = prices.others_for(market.share() as f64 / WHOLE as f64).ok_or_else(|| {
             subnet.refusal(
                 "market.share",
@@ -326,11 +364,12 @@ impl NetworkSpec {
         }
 
         let owner = placeholder_owner()?;
-        for (name, price) in [("others", others * (1.0 - BAR)), ("at-the-bar", others * BAR)] {
+        for (name, price) in ["others", "at-the-bar"].into_iter().zip(prices.placeholders(others)) {
             let is_free = |netuid: &u16| genesis.subnets.iter().all(|subnet| subnet.netuid != *netuid);
             // Programs take netuid 1 for the subnet under test.
             let netuid = (2..u16::MAX).find(is_free).unwrap_or(u16::MAX);
-            genesis.subnets.push(placeholder_subnet(netuid, name, price, owner));
+            let placeholder = Placeholder::at(price, surroundings.least_pool, half_depth);
+            genesis.subnets.push(placeholder.subnet(netuid, name, owner));
         }
 
         // The owner gets the TAO that is missing from mainnet's issuance.
@@ -338,7 +377,7 @@ impl NetworkSpec {
         let issued = pools
             .chain(genesis.accounts.iter().map(|account| account.balance))
             .chain(genesis.root.stakes.iter().map(|stake| stake.tao));
-        let balance = issued.fold(ISSUANCE, Tao::saturating_sub).max(Tao::whole(1));
+        let balance = issued.fold(surroundings.issuance, Tao::saturating_sub).max(Tao::whole(1));
         genesis.accounts.push(GenesisAccount { account: owner, balance });
         Ok(())
     }
@@ -352,40 +391,62 @@ fn half_depth(genesis: &Genesis) -> f64 {
     genesis.params.iter().find_map(parse).unwrap_or(0) as f64
 }
 
-/// What counts of the price of a pool with this TAO. The TAO of a genesis is mature.
-fn discounted(price: f64, tao: Tao, half_depth: f64) -> f64 {
+/// The fraction of its price that counts for a pool with this TAO. The TAO of a genesis is mature.
+fn depth_factor(tao: Tao, half_depth: f64) -> f64 {
     let tao = tao.units().max(1) as f64;
-    price * (tao / (tao + half_depth))
-}
-
-/// The TAO in the pool of a placeholder subnet.
-fn placeholder_pool(price: f64) -> Tao {
-    Tao::new((OTHER_POOL.units() as f64 * price.clamp(1e-6, 1.0)) as u64)
+    tao / (tao + half_depth)
 }
 
 fn placeholder_owner() -> Result<AccountId, taonet_chain::KeyError> {
     Ok(Keypair::from_uri("//market//others")?.account())
 }
 
-/// A subnet that only takes its share of the TAO. It runs no epochs, and its moving price stays at `price`.
-fn placeholder_subnet(netuid: u16, name: &str, price: f64, owner: AccountId) -> GenesisSubnet {
-    let params =
-        [("tempo", 0), ("emission_enabled", 1), ("registration_allowed", 1), ("ema_price_halving", i64::MAX)];
+/// A subnet that only takes its share of the TAO. It runs no epochs, and its moving price never changes.
+struct Placeholder {
+    tao: Tao,
+    alpha: Alpha,
+    moving_price: f64,
+}
 
-    let moving_price = I96F32::from_bits((price * (1_u64 << 32) as f64) as i128);
-    GenesisSubnet {
-        netuid,
-        name: name.to_owned(),
-        owner,
-        owner_hotkey: owner,
-        tao: placeholder_pool(price),
-        alpha: Alpha::new(OTHER_POOL.units()),
-        started: true,
-        params: ParamTexts::from(params.map(|(name, value)| (name.to_owned(), value.into()))),
-        neurons: Vec::new(),
-        stakes: Vec::new(),
-        history: Some(SubnetHistory { first_emission_block: 1, moving_price, ..Default::default() }),
-        emission: CopiedEmission::default(),
+impl Placeholder {
+    /// The placeholder with this discounted price.
+    fn at(price: f64, least_pool: Tao, half_depth: f64) -> Placeholder {
+        let alpha = OTHER_POOL.units() as f64;
+        let at_price = Tao::new((alpha * price.clamp(1e-6, 1.0)) as u64);
+        let tao = at_price.max(least_pool);
+
+        // More TAO needs more alpha for the same price, but the pool must stay below half of all alpha.
+        let growth = (tao.units() as f64 / at_price.units() as f64).min(10.0);
+        Placeholder {
+            tao,
+            alpha: Alpha::new((alpha * growth) as u64),
+            moving_price: price / depth_factor(tao, half_depth),
+        }
+    }
+
+    fn subnet(&self, netuid: u16, name: &str, owner: AccountId) -> GenesisSubnet {
+        let params = [
+            ("tempo", 0),
+            ("emission_enabled", 1),
+            ("registration_allowed", 1),
+            ("ema_price_halving", i64::MAX),
+        ];
+
+        let moving_price = I96F32::from_bits((self.moving_price * (1_u64 << 32) as f64) as i128);
+        GenesisSubnet {
+            netuid,
+            name: name.to_owned(),
+            owner,
+            owner_hotkey: owner,
+            tao: self.tao,
+            alpha: self.alpha,
+            started: true,
+            params: ParamTexts::from(params.map(|(name, value)| (name.to_owned(), value.into()))),
+            neurons: Vec::new(),
+            stakes: Vec::new(),
+            history: Some(SubnetHistory { first_emission_block: 1, moving_price, ..Default::default() }),
+            emission: CopiedEmission::default(),
+        }
     }
 }
 
@@ -399,29 +460,26 @@ struct Prices {
     own: f64,
     /// The discounted prices of the other described subnets that are started.
     rivals: Vec<f64>,
-    half_depth: f64,
+    /// The smaller placeholder's part of the two.
+    bar_share: f64,
     has_gate: bool,
 }
 
 impl Prices {
-    /// The discounted price of a placeholder.
-    fn counted(&self, price: f64) -> f64 {
-        discounted(price, placeholder_pool(price), self.half_depth)
+    /// The discounted prices of the two placeholders, if they add up to `others`.
+    fn placeholders(&self, others: f64) -> [f64; 2] {
+        [others * (1.0 - self.bar_share), others * self.bar_share]
     }
 
-    /// All discounted prices, if the plain ones of the two placeholders add up to `others`.
+    /// All discounted prices.
     fn all(&self, others: f64) -> impl Iterator<Item = f64> {
-        self.rivals.clone().into_iter().chain([
-            self.own,
-            self.counted(others * (1.0 - BAR)),
-            self.counted(others * BAR),
-        ])
+        self.rivals.clone().into_iter().chain([self.own]).chain(self.placeholders(others))
     }
 
     /// The bar of the emission gate: the subnet's own price, or that of the smaller placeholder if it is higher. If the
     /// subnet's price falls later, the placeholder takes over, so the bar never gets tiny.
     fn bar(&self, others: f64) -> f64 {
-        self.own.max(self.counted(others * BAR))
+        self.own.max(others * self.bar_share)
     }
 
     /// The value of `emission_bar_rank` that chooses this bar.
@@ -438,18 +496,13 @@ impl Prices {
         kept(self.own) / self.all(others).map(kept).sum::<f64>()
     }
 
-    /// The sum of the placeholders' prices at which the subnet gets `share`, found by bisection. `None` if the
-    /// described subnets leave it less than that.
+    /// The sum of the placeholders' discounted prices at which the subnet gets `share`, found by bisection. `None` if
+    /// the described subnets leave it less than that.
     fn others_for(&self, share: f64) -> Option<f64> {
         let mut low = self.own / 2.0;
         let mut high = 2.0 * self.own / share;
         if self.share(low) < share {
             return None;
-        }
-
-        // A discount can leave the placeholders too little.
-        while self.share(high) > share {
-            high *= 2.0;
         }
 
         for _ in 0..64 {
@@ -470,9 +523,8 @@ mod tests {
     use crate::{network_file::Defaults, scenario::read_setup};
     use taonet_chain::{
         BlockContext, Hash,
-        ledger::epochs,
+        ledger::{added_params, epochs, issuance},
         memory::MemoryChain,
-        params::runtimes::Runtime,
         state::Overlay,
         step::{StepEvent, step_observed},
     };
@@ -528,9 +580,9 @@ mod tests {
         for runtime in Runtime::ALL.iter().map(|runtime| runtime.number) {
             let mut heads = vec![format!("runtime = {runtime}")];
             if runtime >= 608 {
-                heads.push(format!(
-                    "runtime = {runtime}\nnetwork.params.flow_price_liquidity_k = 1_000_000_000_000"
-                ));
+                let depths = ["0 TAO", "50000 TAO"];
+                let key = "network.params.flow_price_liquidity_k";
+                heads.extend(depths.map(|depth| format!("runtime = {runtime}\n{key} = '{depth}'")));
             }
 
             for percent in [0.001, 0.21, 2.0, 12.0, 50.0] {
@@ -541,6 +593,38 @@ mod tests {
                     let error = (found / percent - 1.0).abs();
                     assert!(error < 1e-5, "runtime {runtime}: {found} % instead of {percent} %");
                 }
+            }
+        }
+    }
+
+    #[test]
+    fn a_market_has_mainnets_settings_of_pools_unless_the_file_has_others() {
+        let settings = |text: &str| {
+            let genesis = read_setup(text).expect(text).genesis().expect(text);
+            let values = added_params::network(&MemoryChain::new(&genesis).expect(text).state);
+            let half_depth = Tao::new(values.flow_price_liquidity_k);
+            (half_depth, values.flow_price_maturity_lambda >> 64, values.pool_liquidity_tax_bps)
+        };
+
+        let table = [
+            ("", false, (Tao::ZERO, 0, 0)),
+            ("", true, (Tao::whole(1_000), 1, 1_800)),
+            ("network.preset = 'mainnet'", false, (Tao::whole(1_000), 1, 1_800)),
+            ("network.params.pool_liquidity_tax_bps = 0", true, (Tao::whole(1_000), 1, 0)),
+            ("runtime = 495\nnetwork.preset = 'mainnet'", true, (Tao::ZERO, 0, 0)),
+        ];
+        for (head, has_market, expected) in table {
+            let text = format!("{head}\n[[subnet]]\nname = 's'\nmarket = {has_market}");
+            assert_eq!(settings(&text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_market_has_the_issuance_of_its_runtime() {
+        for (runtime, tao) in [(495, 11_207_000), (608, 11_896_641)] {
+            for genesis in both(&format!("runtime = {runtime}"), "0.21%", Defaults::Current) {
+                let chain = MemoryChain::new(&genesis).expect("a chain");
+                assert_eq!(issuance::issuance(&chain.state).total, Tao::whole(tao), "{runtime}");
             }
         }
     }
