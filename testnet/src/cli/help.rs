@@ -173,7 +173,7 @@ const EXAMPLES: [(&str, &str); 11] = [
     (
         "compare",
         "compare cabal-below-kappa --set kappa=30%  what one parameter changes
-        compare childkey-take-to-owner --runtime 425,495  what the upgrade changes",
+        compare work-only --runtime 495,608  what the upgrade changes",
     ),
     (
         "wallet",

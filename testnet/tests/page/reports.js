@@ -102,7 +102,7 @@ describe('a report', () => {
 
   it('names its runtime, sets commands as code, and names no flag in its dialogs', async () => {
     run('leaked-answers --runtime 425 --report out/old');
-    for (const [folder, runtime] of [['old/leaked-answers', 425], ['null-leader', 495]]) {
+    for (const [folder, runtime] of [['old/leaked-answers', 425], ['null-leader', 608]]) {
       await open(folder);
       assert.match(await page.textContent('#run'), new RegExp(`^Ran on sim under runtime ${runtime} with seed`));
       assert.doesNotMatch(await page.innerText('body'), /`/);
@@ -146,7 +146,7 @@ describe('a report', () => {
   });
 
   it('mentions the emission gate only under a runtime that has it', async () => {
-    run('last-buyer --report out');
+    run('last-buyer --runtime 425 --report out');
     for (const [name, hasGate] of [['last-buyer', false], ['leaked-answers', true]]) {
       await open(name);
       await shows('#panel-subnets button');

@@ -439,6 +439,7 @@ impl<'a> CallBuilder<'a> {
                 rescuer: rescuer.as_ref().map(|name| self.cold(name)).transpose()?,
             },
             Freeze(name) => Call::FreezeColdkey { coldkey: self.cold(name)? },
+            SwapColdkeyNow(to) => Call::SwapColdkeyNow { new_coldkey: self.cold(to)? },
             AnnounceSwap(to) => Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&self.cold(to)?) },
             SwapColdkey { from, to } => {
                 Call::SwapColdkey { old_coldkey: self.cold(from)?, new_coldkey: self.cold(to)? }

@@ -110,7 +110,7 @@ const FACTS: &[Fact] = &[
     ),
     fact(
         "emission",
-        "the alpha that the neuron earned in the last epoch",
+        "its alpha from the last epoch, as in the metagraph, which ignores the owner's split",
         Read::Neuron(|neuron, _| whole(neuron.emission.units())),
     ),
     fact(
@@ -155,7 +155,7 @@ const FACTS: &[Fact] = &[
     fact("owner", "the name of the subnet's owner, or `'none'`", Read::Owner),
     fact(
         "issuance",
-        "the total supply of TAO",
+        "the TAO that has been issued, including burned TAO",
         Read::Network(|current| Some(whole(issuance::issuance(current.view.state()).total.units()))),
     ),
     fact(

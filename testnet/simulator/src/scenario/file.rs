@@ -378,6 +378,7 @@ pub enum Request {
     AcceptLocks,
     Guard { daily: Option<Amount>, rescuer: Option<String> },
     Freeze(String),
+    SwapColdkeyNow(String),
     AnnounceSwap(String),
     SwapColdkey { from: String, to: String },
     EnterSafeMode,

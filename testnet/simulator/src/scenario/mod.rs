@@ -47,8 +47,8 @@ const LIBRARY: &[(&str, &str)] = &[
     ("authority-to-stake", include_str!("../../scenarios/authority-to-stake.toml")),
     ("subnet-deregistration", include_str!("../../scenarios/subnet-deregistration.toml")),
     ("last-buyer", include_str!("../../scenarios/last-buyer.toml")),
-    ("worthless-shares", include_str!("../../scenarios/worthless-shares.toml")),
     ("stake-before-the-epoch", include_str!("../../scenarios/stake-before-the-epoch.toml")),
+    ("worthless-shares", include_str!("../../scenarios/worthless-shares.toml")),
     ("erased-conviction", include_str!("../../scenarios/erased-conviction.toml")),
     ("repeated-conviction", include_str!("../../scenarios/repeated-conviction.toml")),
     ("dividends-without-stakers", include_str!("../../scenarios/dividends-without-stakers.toml")),
@@ -75,9 +75,7 @@ const LIBRARY: &[(&str, &str)] = &[
     ("owner-split", include_str!("../../scenarios/owner-split.toml")),
     ("basket-holds-alpha", include_str!("../../scenarios/basket-holds-alpha.toml")),
     ("basket-keeps-dividends", include_str!("../../scenarios/basket-keeps-dividends.toml")),
-    ("recycled-fees", include_str!("../../scenarios/recycled-fees.toml")),
     ("root-slot-costs-tao", include_str!("../../scenarios/root-slot-costs-tao.toml")),
-    ("childkey-take-to-owner", include_str!("../../scenarios/childkey-take-to-owner.toml")),
     ("suspended-parent", include_str!("../../scenarios/suspended-parent.toml")),
     ("owner-without-stakers", include_str!("../../scenarios/owner-without-stakers.toml")),
     ("exact-transfer", include_str!("../../scenarios/exact-transfer.toml")),
@@ -91,6 +89,7 @@ const LIBRARY: &[(&str, &str)] = &[
     ("commitment-ends", include_str!("../../scenarios/commitment-ends.toml")),
     ("takeover-by-leader", include_str!("../../scenarios/takeover-by-leader.toml")),
     ("reservoir", include_str!("../../scenarios/reservoir.toml")),
+    ("recycled-fees", include_str!("../../scenarios/recycled-fees.toml")),
 ];
 
 /// The file of a bundled scenario.

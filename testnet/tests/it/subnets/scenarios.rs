@@ -176,7 +176,7 @@ fn the_list_has_groups_with_the_lessons_first_and_whole_descriptions() {
     let home = Home::new();
     let screen = String::from_utf8(home.taonet(&["scenario", "list"]).stdout).expect("text");
     let titles: Vec<_> = screen.lines().filter(|line| line.starts_with(char::is_alphabetic)).collect();
-    assert_eq!((titles[0], titles.len()), ("Lessons", 7), "{screen}");
+    assert_eq!((titles[0], titles.len()), ("Lessons", 9), "{screen}");
     let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
     for one in home.json(&["scenario", "list", "--json"]).as_array().expect("a list") {
         assert!(words.contains(&format!("{} {}", text(one, "name"), text(one, "about"))), "{one}");
@@ -185,7 +185,7 @@ fn the_list_has_groups_with_the_lessons_first_and_whole_descriptions() {
 }
 
 #[test]
-fn the_title_of_a_quirk_says_whether_it_holds_under_runtime_495() {
+fn the_title_of_a_quirk_says_whether_it_holds_under_each_newer_runtime() {
     let home = Home::new();
     let list = home.json(&["scenario", "list", "--json"]);
     let all = list.as_array().expect("a list");
@@ -193,8 +193,10 @@ fn the_title_of_a_quirk_says_whether_it_holds_under_runtime_495() {
     assert_eq!(quirks.len(), 9);
 
     for quirk in quirks {
-        let run = home.taonet(&["scenario", "run", text(quirk, "name"), "--runtime", "495"]);
-        assert_eq!(run.status.success(), text(quirk, "group").contains("495"), "{quirk}");
+        for runtime in ["495", "608"] {
+            let run = home.taonet(&["scenario", "run", text(quirk, "name"), "--runtime", runtime]);
+            assert_eq!(run.status.success(), text(quirk, "group").contains(runtime), "{runtime}: {quirk}");
+        }
     }
 }
 

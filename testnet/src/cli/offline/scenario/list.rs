@@ -6,14 +6,16 @@ use std::process::ExitCode;
 use taonet_simulator::scenario::{BackendKind, library, read::read};
 
 /// The title of each group, and the scenario of the [`library`] with which it begins.
-const GROUPS: [(&str, &str); 7] = [
+const GROUPS: [(&str, &str); 9] = [
     ("Lessons", "first-epoch"),
-    ("Quirks of runtimes 425 and 495", "last-buyer"),
+    ("Quirks of runtimes 425, 495 and 608", "last-buyer"),
+    ("Quirks of runtimes 425 and 495", "worthless-shares"),
     ("Quirks of runtime 425 only", "dividends-without-stakers"),
     ("Scoring and selling answers", "leaked-answers"),
     ("Theft", "theft-and-pause"),
     ("Governance", "key-to-holders"),
     ("Rules that are new since runtime 425", "emission-gate"),
+    ("Rules of runtime 495 only", "recycled-fees"),
 ];
 
 /// The column in which descriptions begin.
