@@ -96,9 +96,7 @@ function dtao() {
   const showCurve = curves($('#curve'), 'TAO in the pool', 'α');
   const [showSlippage, showShares, showInjection] = ['#slippage', '#shares', '#injection'].map($).map(stacks);
 
-  // The answer has the same trades and subnets under each runtime. The view shows the newest.
-  return ({ curve, runtimes }) => {
-    const { start, buy, sell, subnets } = runtimes.at(-1);
+  return ({ curve, start, buy, sell, subnets }) => {
     const trades = [
       buy && { ...buy, from: start, name: 'Buy', colour: COLOUR.buy, gives: 'τ', gets: 'α' },
       sell && { ...sell, from: buy?.pool ?? start, name: 'Sell', colour: COLOUR.sell, gives: 'α', gets: 'τ' },
@@ -174,15 +172,14 @@ function supply() {
     return [...points.slice(0, end), edge];
   };
 
-  // `without` and `with` list the halvings without and with recycling. Row 0 is the starting point, so row 1 is the
-  // next halving. `early` is the year in which a halving would come without recycling.
-  return ({ cap, without, with: recycling, public: today }) => {
-    const point = row => [row.year, 100 * row.issued / cap];
+  // Row 0 of `schedule` is the starting point, so row 1 is the next halving. `burned` counts from the starting point.
+  return ({ cap, schedule, public: today }) => {
+    const line = value => cut(schedule.map(row => [row.year, 100 * value(row) / cap]));
     const series = [
-      { name: 'without', colour: 'muted', dash: [2, 5], points: cut(without.map(point)) },
-      { name: 'with', colour: 'accent', points: cut(recycling.map(point)) },
+      { name: 'issued', colour: 'muted', dash: [2, 5], points: line(row => row.issued) },
+      { name: 'not burned', colour: 'accent', points: line(row => row.issued - row.burned) },
     ];
-    const next = recycling.slice(1, 7).map((row, index) => ({ ...row, early: without[index + 1].year }));
+    const next = schedule.slice(1, 7);
 
     showIssuance({
       series, top: 100, range: [0, years],
@@ -190,9 +187,9 @@ function supply() {
         pen.text(`${number(cap)} τ`, x(0), y(100) + pen.em * .8, 'left');
         const level = y(100 * today.issued / cap);
         pen.line([[x(0), level], [x(years), level]], 'good', 1, [6, 4]);
-        pen.text('mainnet, autumn 2026', x(years), level + pen.em * .9, 'right', 'good');
-        for (const { early, year, issued } of next.slice(0, 3)) {
-          pen.line([early, Math.min(year, years)].map(at => [x(at), y(100 * issued / cap)]), 'bad', 1.5);
+        pen.text('mainnet, January 2027', x(years), level + pen.em * .9, 'right', 'good');
+        for (const { year, issued, burned } of next.slice(0, 3)) {
+          pen.line([issued, issued - burned].map(height => [x(year), y(100 * height / cap)]), 'bad', 1.5);
         }
         for (const { points, colour } of series) {
           points.slice(1, -1).forEach(([year, share]) => pen.dot(x(year), y(share), colour));
@@ -201,15 +198,16 @@ function supply() {
     });
 
     setText($('#public span'), 'Mainnet had its first halving in December 2025. '
-      + `By autumn 2026 it had issued ${number(today.issued)}\u00a0τ, `
-      + `and it emits ${number(today.emission)}\u00a0τ per block.`);
+      + `By January 2027 it had issued ${number(today.issued)}\u00a0τ, `
+      + `and it emits ${number(today.emission)}\u00a0τ per block. `
+      + `Its pool tax burns ${today.burned}\u00a0% as much.`);
 
-    const [first, longest] = [next[0], next.at(-1).year];
-    setText($('#delay'), `The next halving comes at ${number(Math.floor(first.issued))}\u00a0τ, after `
-      + `${number(first.block)} blocks. Recycling delays it by ${(first.year - first.early).toFixed(2)}\u00a0years.`);
-    showHalvings(next.map(({ halvings, emission, year, early }) => ({
+    const [first] = next;
+    setText($('#next'), `The next halving comes at ${number(Math.floor(first.issued))}\u00a0τ, after `
+      + `${number(first.block)} blocks. Until then, ${number(Math.floor(first.burned))}\u00a0τ are burned.`);
+    showHalvings(next.map(({ halvings, emission, year, issued, burned }) => ({
       name: `Halving ${halvings}`, note: `to ${precise(emission)} τ per block`, text: `year ${year.toFixed(1)}`,
-      parts: [{ share: early / longest, colour: 'muted' }, { share: (year - early) / longest }],
+      parts: [{ share: (issued - burned) / cap, colour: 'accent' }, { share: burned / cap }],
     })));
   };
 }

@@ -190,7 +190,7 @@ describe('the playground', () => {
       tao = "${tao}"
       alpha = "${alpha}"
       validators = [{ name = "${name}", coldkey = "alice", stake = "${stake.toFixed(9)}", root = "${root}" }]\n`;
-    startNetwork(`runtime = 495\n${subnet('a', { alpha: 20_000 })}params = { emission_enabled = false }`);
+    startNetwork(`${subnet('a', { alpha: 20_000 })}params = { emission_enabled = false }`);
     const [bought, sold] = ['add --amount 3000', 'remove --amount 1500'].map(trade => {
       const { id } = taonet(`stake ${trade} -u 1 -H //a//hot --no-wait --yes`);
       taonet('dev mine 1');
@@ -204,7 +204,7 @@ describe('the playground', () => {
 
     const traded = { tao: pool.tao / 1e9, alpha: pool.alpha / 1e9, stake: 50_000 - pool.alpha / 1e9, root: 1e6 };
     const setup = subnet('a', traded) + subnet('b', { alpha: 32_000 }) + subnet('c', { alpha: 80_000 });
-    startNetwork(`runtime = 495\n${setup}`);
+    startNetwork(setup);
     const { subnets } = taonet('explain emission --block 1');
     const shares = [...subnets.map(one => one.moving_price), ...subnets.map(one => one.offered / 1e9)];
     assertNear(await shown('#shares .value'), shares, .0006);
@@ -213,26 +213,26 @@ describe('the playground', () => {
     assertNear(await shown('#injection :is(small, .value)'), injected, .00006);
   });
 
-  it('shows the block in which a node halves, and how recycling delays it', async () => {
+  it('shows the block in which a node halves, and that burning does not delay it', async () => {
     const economy = () => taonet('query economy');
     startNetwork('[[subnet]]\nname = "one"');
     taonet(`dev fund //Zed ${10_499_980 - Math.floor(economy().issuance / 1e9)}`);
-    await open(`supply?recycled=0&issued=${Math.floor(economy().issuance / 1e9)}`);
-    const [, blocks] = await shown('#delay');
+    await open(`supply?burned=50&issued=${Math.floor(economy().issuance / 1e9)}`);
+    const [, blocks] = await shown('#next');
     taonet(`dev mine ${blocks}`);
     assert.equal(economy().block_emission, 1e9);
     taonet('dev mine 1');
     assert.deepEqual(await shown('#halvings > :first-child small'), [economy().block_emission / 1e9]);
-    await open('supply?recycled=75&issued=0');
-    assert.deepEqual(await shown('#delay'), [10_500_000, 42_000_000, 11.98]);
+    await open('supply?burned=75&issued=0');
+    assert.deepEqual(await shown('#next'), [10_500_000, 10_500_000, 7_875_000]);
   });
 
   it('starts at the supply of mainnet, after its first halving', async () => {
     await open('supply');
-    await shows('#public', /11,597,619\sτ, and it emits 0.5\sτ per block/);
-    await shows('#delay', 'The next halving comes at 15,750,000');
+    await shows('#public', /11,896,641\sτ, and it emits 0.5\sτ per block/);
+    await shows('#next', 'The next halving comes at 15,750,000');
     await page.getByRole('link', { name: 'supply of 0' }).click();
-    await shows('#delay', 'The next halving comes at 10,500,000');
+    await shows('#next', 'The next halving comes at 10,500,000');
   });
 
   it('answers at the limits of its inputs, and refuses what is beyond them', async () => {
@@ -332,7 +332,7 @@ describe('the playground', () => {
     await tab('Yuma');
     await type('Stake of eve', '12000', null);
     await tab('Supply');
-    await shows('#delay', 'The next halving comes at');
+    await shows('#next', 'The next halving comes at');
     assert.equal(await field('Starting supply').inputValue(), '0');
     await tab('Yuma');
     await shows('#verdict', '60.00 % of the stake');
@@ -377,7 +377,7 @@ describe('the playground', () => {
     await open('supply');
     server.kill('SIGINT');
     assert.deepEqual(await once(server, 'exit'), [0, null]);
-    await slider('Recycled').press('End');
+    await slider('Burned').press('End');
     await shows('#problem', 'The playground is not responding');
   });
 });

@@ -1,7 +1,7 @@
 //! The view `dtao`: trades in the pool of one of three subnets, and the emission that follows from their prices.
 //!
-//! Under each runtime, a new chain executes a purchase, a sale and one block step. Before the step, the moving price
-//! is set to where it would arrive after months at the new price.
+//! A new chain executes a purchase, a sale and one block step. Before the step, the moving price is set to where
+//! it would arrive after months at the new price.
 //!
 //! `playground.rs` calls `answer` for `GET /api/dtao`. Each `inputs.number(name, default, range)` reads a value from
 //! the URL, and also gives the page the limits of that slider. `testnet/page/playground/views.js` reads the answer by
@@ -49,24 +49,21 @@ struct Emitted {
     alpha_out: f64,
 }
 
-/// The pool's curve, and the result of the trades and the block step under each runtime.
+/// The pool's curve, and the result of the trades and the block step.
 pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
     let buy = Tao::whole(inputs.number("buy", 2_000, 0..=MAX_BUY)?);
     let sell = Alpha::whole(inputs.number("sell", 0, 0..=MAX_SELL)?);
     let genesis = genesis(inputs)?;
 
-    let runs = [Runtime::FIRST, Runtime::LATEST]
-        .into_iter()
-        .map(|runtime| run(&genesis.clone().with_runtime(runtime), buy, sell));
-    let runtimes = runs.collect::<Result<Vec<_>, _>>()?;
-
-    let pool = Pool::new(genesis.subnets[0].tao, genesis.subnets[0].alpha);
-    Ok(json!({ "curve": curve(pool), "runtimes": runtimes }))
+    let mut answer = run(&genesis, buy, sell)?;
+    answer["curve"] = curve(Pool::new(genesis.subnets[0].tao, genesis.subnets[0].alpha)).into();
+    Ok(answer)
 }
 
 /// A development network whose sudo account is the only staker.
 fn genesis(inputs: &mut Inputs<'_>) -> Result<Genesis, ApiError> {
-    let mut genesis = Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST);
+    let mut genesis =
+        Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST).with_runtime(Runtime::LATEST);
     let usual = genesis.subnets.remove(0);
     let hotkey = usual.neurons[0].hotkey;
     let coldkey = genesis.sudo;
@@ -135,9 +132,7 @@ fn run(genesis: &Genesis, buy: Tao, sell: Alpha) -> Result<Value, ApiError> {
     step_observed(&mut state, &block, &epochs::run, &mut events);
 
     let subnets = Vec::from_iter(genesis.subnets.iter().map(|subnet| emitted(subnet.netuid, &events)));
-    Ok(
-        json!({ "number": genesis.runtime().number, "start": start, "buy": buy, "sell": sell, "subnets": subnets }),
-    )
+    Ok(json!({ "start": start, "buy": buy, "sell": sell, "subnets": subnets }))
 }
 
 /// Collects what the events of a block step say about one subnet.

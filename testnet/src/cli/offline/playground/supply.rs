@@ -1,4 +1,4 @@
-//! The view `supply`: when the halvings come, with and without recycling.
+//! The view `supply`: when the halvings come, and how much of the issued TAO is burned by then.
 //!
 //! Between two halvings every block adds the same amount. So a search finds the block in which the chain's emission
 //! changes, without making the millions of blocks before it.
@@ -15,41 +15,46 @@ use taonet_subnets::{
 
 const YEAR_MS: f64 = 365.25 * 24.0 * 3_600_000.0;
 
-/// The whole TAO that mainnet had issued at block 9,240,382, in autumn 2026.
-const PUBLIC_SUPPLY: u64 = 11_597_619;
+/// The whole TAO that mainnet had issued at block 9,855,423, in January 2027.
+const PUBLIC_SUPPLY: u64 = 11_896_641;
+
+/// The percentage of its new TAO that mainnet's pool tax burned in that block.
+const PUBLIC_BURN: u64 = 27;
 
 pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
-    let recycled = inputs.number("recycled", 25, 0..=90)?;
+    let burned = inputs.number("burned", PUBLIC_BURN, 0..=100)?;
     let issued = Tao::whole(inputs.number("issued", PUBLIC_SUPPLY, 0..=20_000_000)?);
     let emission = whole(block_emission(Tao::whole(PUBLIC_SUPPLY)).units());
 
     Ok(json!({
-        "cap": whole(MAX_SUPPLY), "without": schedule(issued, 0), "with": schedule(issued, recycled),
-        "public": { "issued": PUBLIC_SUPPLY, "emission": emission },
+        "cap": whole(MAX_SUPPLY), "schedule": schedule(issued, burned),
+        "public": { "issued": PUBLIC_SUPPLY, "emission": emission, "burned": PUBLIC_BURN },
     }))
 }
 
-/// The start and each halving after it, if `recycled` percent of each block's TAO are recycled.
-fn schedule(mut issued: Tao, recycled: u64) -> Vec<Value> {
+/// The start and each halving after it, if each block burns `percent` of the TAO that it creates.
+fn schedule(start: Tao, percent: u64) -> Vec<Value> {
     let mut rows = Vec::new();
+    let mut issued = start;
     let mut block = 0_u64;
 
     loop {
         let emission = block_emission(issued);
+        let burned = issued.saturating_sub(start).units() * percent / 100;
         rows.push(json!({
             "halvings": halvings(issued.units()),
             "block": block,
             "year": (block * Timing::MAINNET.slot_ms) as f64 / YEAR_MS,
             "issued": whole(issued.units()),
+            "burned": whole(burned),
             "emission": whole(emission.units()),
         }));
         if emission.is_zero() {
             return rows;
         }
 
-        // Recycled TAO does not count as issued, so it delays the next halving.
-        let kept = Tao::new(emission.units() - emission.units() * recycled / 100);
-        let after = |blocks: u64| issued.saturating_add(kept.saturating_mul(blocks));
+        // Burned TAO still counts as issued, so it does not delay the next halving.
+        let after = |blocks: u64| issued.saturating_add(emission.saturating_mul(blocks));
 
         // A binary search for the fewest blocks after which the emission is another.
         let mut too_few = 0;
