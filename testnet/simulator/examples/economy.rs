@@ -31,6 +31,9 @@
 //! registration, permits and inactive validators, commit-reveal, child keys, locks, claims on root, the exponents of a
 //! pool's formula, and owners who mine or change the split. It also runs all epochs in the same block, whereas the
 //! chain runs at most two. `testnet/simulator/tests/economy.rs` checks that it still follows the chain closely.
+//!
+//! Mainnet switches on three more rules, which the demo and this model lack. A subnet's share of the new TAO is lower
+//! if its pool is shallow, or if the TAO in its pool is new. And every pool pays a tax, whose TAO is burned.
 
 use ndarray::{Array, Array1, Array2, ArrayView1, Axis, Dimension, array};
 
@@ -333,7 +336,7 @@ impl Subnet {
 /// The whole economy.
 #[derive(Default)]
 pub struct Network {
-    /// All TAO that exists.
+    /// All TAO that has been issued. Burning does not lower it.
     pub issuance: f64,
     /// All TAO that is staked on root, with the validators of any subnet.
     pub root_stake: f64,

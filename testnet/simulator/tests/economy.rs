@@ -167,8 +167,8 @@ impl SideBySide {
         let mut random = Random::new(case.seed);
         let mut spec = describe(case, &mut random)?;
 
-        // The trader holds so much that TAO halves during the run. The chain recycles transaction fees and the model
-        // has none, so the odd half TAO keeps that difference from deciding the block of the halving.
+        // The trader holds so much that TAO halves during the run. The odd half TAO keeps rounding from deciding the
+        // block of the halving.
         let others = issuance(Builder::from(spec.clone()).build()?.state()).total;
         let start = Tao::new(Tao::whole(FIRST_HALVING - random.between(200, 700)).units() + 500_000_000);
         let balance = start.saturating_sub(others);
@@ -320,7 +320,6 @@ impl SideBySide {
 /// A random network with the demo's parameters. Its neurons do nothing on their own.
 fn describe(case: Case, random: &mut Random) -> Result<NetworkSpec, HarnessError> {
     let mut builder = Sim::builder()
-        .runtime(495)
         .param("tao_weight", "18%")
         .param("subnet_moving_alpha", 0.1)
         .param("max_epochs_per_block", case.subnets);
