@@ -13,6 +13,7 @@
 //! [`screen`] formats the result as text. [`stake`] and [`removal`] read past events, and [`error`] explains errors.
 
 pub mod baskets;
+pub mod claim;
 pub mod collateral;
 pub mod dissolution;
 pub mod drift;

@@ -5,13 +5,21 @@
 //!    that existed at genesis counts as bought at the genesis price.
 //! 2. The value of a stake is found by simulating the sale of the whole stake on a copy of the pool, in several
 //!    orders if it is too large for one.
-//! 3. The gain is `sale + received - paid`. It is split into four parts by cause: `from_rewards`, `from_price`,
-//!    `from_destroyed` and `from_selling` (see [`Position`]).
+//! 3. The gain is `sale + received - paid`. It is split by cause into the fields of [`Position`] that begin with
+//!    `from_`. On root, the fees of claims count too. Other transaction fees do not.
+//! 4. The rewards per day are an average since the coldkey's first trade on the subnet.
 //!
 //! `stake` needs the events in the order in which the chain emitted them, because it reads some of them together with
 //! their neighbours. `EVENTS` tells the caller which kinds to fetch. To handle another event here, add it there too.
 
-use super::{Names, worth::sell_all};
+mod depth;
+
+pub use depth::Depth;
+
+use super::{
+    Names, baskets,
+    worth::{if_sold, sell_all},
+};
 use serde::Serialize;
 use std::{cmp::Reverse, collections::BTreeSet};
 use taonet_chain::{
@@ -24,7 +32,7 @@ use taonet_chain::{
 use taonet_subnets::{amount::Alpha, pool::Pool};
 
 /// The variant indices of the events that [`stake`] reads.
-pub const EVENTS: [u8; 10] = [
+pub const EVENTS: [u8; 11] = [
     EventKind::StakeAdded.number(),
     EventKind::StakeRemoved.number(),
     EventKind::StakeMoved.number(),
@@ -35,10 +43,36 @@ pub const EVENTS: [u8; 10] = [
     EventKind::ColdkeySwapped.number(),
     EventKind::PaymentCollected.number(),
     EventKind::StakeAndHotkeyTransferred.number(),
+    EventKind::BasketStakedIn.number(),
 ];
+
+/// The blocks of a day on mainnet.
+pub const BLOCKS_PER_DAY: u64 = 7_200;
 
 /// How many of the largest trades of other coldkeys are listed.
 const NAMED_TRADES: usize = 3;
+
+/// What is known of the chain's past.
+#[derive(Clone, Copy)]
+pub struct History<'a> {
+    /// The last block.
+    pub height: u64,
+    /// The genesis, if `events` reach back to it.
+    pub genesis: Option<Start<'a>>,
+    /// The [`EVENTS`] with their blocks, oldest first.
+    pub events: &'a [(u64, Event)],
+    /// The rao that the coldkey has paid in fees to claim root dividends.
+    pub claim_fees: u64,
+}
+
+/// The genesis of a chain.
+#[derive(Clone, Copy)]
+pub struct Start<'a> {
+    /// Its height, which is above 0 in a fork.
+    pub height: u64,
+    /// Its state.
+    pub state: &'a dyn StateRead,
+}
 
 /// The stake of a coldkey. Amounts are in base units.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -64,7 +98,7 @@ pub struct Position {
     pub name: String,
     /// The name of each hotkey, and the alpha that is staked with it.
     pub hotkeys: Vec<(String, u64)>,
-    /// The trades of the coldkey, oldest first. Stake that existed at genesis appears as [`Kind::Received`] in block 0.
+    /// The trades of the coldkey, oldest first. Stake that existed at genesis appears as [`Kind::Received`].
     pub trades: Vec<StakeChange>,
     /// The TAO that the coldkey spent on all purchases, plus `was_given`.
     pub paid: u64,
@@ -82,7 +116,7 @@ pub struct Position {
     pub orders: u32,
     /// The TAO that selling the whole stake would yield if all other stakers sold first.
     pub sale_as_last: u64,
-    /// `sale + received - paid`.
+    /// `sale + received - paid`, less the fees of claims.
     pub gain: i64,
     /// Alpha that the coldkey did not buy: emission, and payments from customers.
     pub rewards_alpha: i64,
@@ -95,12 +129,31 @@ pub struct Position {
     pub from_destroyed: Option<i64>,
     /// The loss from the price impact and the fee of the sale.
     pub from_selling: Option<i64>,
+    /// The gain because the pool has become deeper, so that the sale moves the price less. `None` until
+    /// [`Position::add_depth`] has taken it out of `from_selling`.
+    pub from_depth: Option<i64>,
+    /// How the depth has changed.
+    pub depth: Option<Depth>,
+    /// On root, the loss from the fees of claims.
+    pub from_claim_fees: i64,
+    /// The rewards of a day. `None` if nothing is staked, no block has passed, or the rewards are unknown.
+    pub per_day: Option<DailyRewards>,
     /// The TAO that other coldkeys have spent on alpha since this coldkey's first trade.
     pub others_bought: u64,
     /// The TAO that other coldkeys have received for alpha since this coldkey's first trade.
     pub others_sold: u64,
     /// The largest trades of other coldkeys in that period.
     pub largest: Vec<StakeChange>,
+}
+
+/// The rewards of a stake in [`BLOCKS_PER_DAY`] blocks, at their average rate so far.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct DailyRewards {
+    /// The number of blocks over which the rate was measured.
+    pub blocks: u64,
+    /// The value of the rewards at the current price, in rao. On root, this includes the unclaimed dividends.
+    pub tao: u64,
 }
 
 /// A change of a stake.
@@ -146,19 +199,14 @@ pub enum Kind {
     Destroyed,
 }
 
-/// Explains the stake of a coldkey in `state`. If `events` reach back to block 0, pass the state of block 0 as
-/// `genesis`. Otherwise pass `None`.
-pub fn stake(
-    state: &dyn StateRead,
-    genesis: Option<&dyn StateRead>,
-    events: &[(u64, Event)],
-    coldkey: &AccountId,
-    names: &Names,
-) -> Stake {
+/// Explains the stake of a coldkey in `state`.
+pub fn stake(state: &dyn StateRead, history: &History<'_>, coldkey: &AccountId, names: &Names) -> Stake {
+    let History { genesis, events, .. } = *history;
     let original = key_in_block(events, coldkey, 0);
-    let first = genesis.map(|genesis| query::account(genesis, &original).stakes).unwrap_or_default();
+    let start = genesis.map_or(0, |genesis| genesis.height);
+    let first = genesis.map(|genesis| query::account(genesis.state, &original).stakes).unwrap_or_default();
     let received = |stake: &StakeInfo| {
-        trade(0, stake.netuid, original, Kind::Received, stake.alpha, stake.worth.units())
+        trade(start, stake.netuid, original, Kind::Received, stake.alpha, stake.worth.units())
     };
     let mut trades: Vec<StakeChange> = first.iter().map(received).collect();
 
@@ -194,6 +242,11 @@ pub fn stake(
         let mut position = Position { netuid, name, hotkeys, ..Position::default() };
         position.add_trades(&trades, coldkey, names);
         position.add_values(state);
+        if netuid == subnets::ROOT {
+            position.from_claim_fees = difference(0, history.claim_fees);
+            position.gain = position.gain.saturating_add(position.from_claim_fees);
+        }
+        position.per_day = position.daily_rewards(state, history, coldkey);
         position
     };
 
@@ -279,6 +332,24 @@ fn relabel_move(trades: &mut Vec<StakeChange>, from: AccountId, to: AccountId, i
     }
 }
 
+/// The value of a coldkey's unclaimed root dividends. `None` if it has bought shares of a basket, because those cannot
+/// be told from dividends.
+fn unclaimed(state: &dyn StateRead, events: &[(u64, Event)], coldkey: &AccountId) -> Option<u64> {
+    let has_bought = events.iter().any(|(block, event)| match event {
+        Event::BasketStakedIn { coldkey: buyer, .. } => *buyer == key_in_block(events, coldkey, *block),
+        _ => false,
+    });
+    if has_bought {
+        return None;
+    }
+
+    // Only `claim` counts the dividends that wait to enter a basket, but it is 0 below the threshold.
+    let in_baskets = baskets::shares(state, coldkey).into_iter().map(|held| held.value.max(held.claim));
+    let stakes = query::account(state, coldkey).stakes;
+    let without_baskets = stakes.iter().map(|stake| if_sold(state, stake.netuid, stake.claimable.units()));
+    Some(in_baskets.chain(without_baskets).sum())
+}
+
 /// The sum of several trades.
 #[derive(Default)]
 struct Volume {
@@ -353,6 +424,28 @@ impl Position {
         }
     }
 
+    /// Extrapolates the rewards since the first trade to a day.
+    fn daily_rewards(
+        &self,
+        state: &dyn StateRead,
+        history: &History<'_>,
+        coldkey: &AccountId,
+    ) -> Option<DailyRewards> {
+        // Stake from pruned blocks cannot be told from rewards.
+        if history.genesis.is_none() || self.hotkeys.is_empty() {
+            return None;
+        }
+
+        let mut rewards = u64::try_from(self.from_rewards?).ok()?;
+        if self.netuid == subnets::ROOT {
+            rewards = rewards.saturating_add(unclaimed(state, history.events, coldkey)?);
+        }
+
+        let blocks = history.height.checked_sub(self.trades.first()?.block)?;
+        let tao = (u128::from(rewards) * u128::from(BLOCKS_PER_DAY)).checked_div(blocks.into())?;
+        Some(DailyRewards { blocks, tao: tao.try_into().ok()? })
+    }
+
     /// The parts of the gain, in the order of their fields. `None` if one of them overflows.
     fn split_gain(&self, pool: &Pool, held: u64) -> Option<[i64; 4]> {
         let worth = |alpha| i64::try_from(pool.worth(Alpha::new(alpha)).units()).ok();
@@ -393,7 +486,8 @@ mod tests {
         ];
         for (first, second, paid) in table {
             let events = [(1, first), (1, second)];
-            let explained = stake(&state, None, &events, &me, &Names::default());
+            let history = History { height: 1, genesis: None, events: &events, claim_fees: 0 };
+            let explained = stake(&state, &history, &me, &Names::default());
             assert_eq!(explained.subnets.iter().map(|one| one.paid).sum::<u64>(), paid, "{events:?}");
         }
     }

@@ -3,6 +3,8 @@
 use super::{Page, rounded};
 use crate::{
     baskets::{Basket, Holding, Shares},
+    claim::Claim,
+    figures::exact,
     percent,
 };
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
@@ -29,51 +31,41 @@ pub fn baskets(all: &[Basket], name: &dyn Fn(&AccountId) -> String) -> String {
     page.finish()
 }
 
-/// The shares of a coldkey. Without any, the text is empty. `claim_command` gives the command that claims from the
-/// basket of a hotkey.
-pub fn shares(
-    all: &[Shares],
-    name: &dyn Fn(&AccountId) -> String,
-    claim_command: &dyn Fn(&AccountId) -> String,
-) -> String {
+/// The shares of a coldkey, and the `claim` of them all. Its `command` is given only if it is worth its fee.
+pub fn shares(all: &[Shares], claim: Claim, command: &str, name: &dyn Fn(&AccountId) -> String) -> String {
     let mut page = Page::new(false);
     for held in all {
         contents(&mut page, &held.basket, name);
         let part = percent(held.shares as f64 / held.basket.shares.max(1) as f64);
         step!(page, " own part", "{part} of the shares, worth {} τ", rounded(held.value));
 
-        let command = claim_command(&held.basket.hotkey);
-        match held.claim {
-            0 => {
-                step!(
-                    page,
-                    " a claim",
-                    "pays nothing until these shares are worth {} τ",
-                    rounded(held.threshold)
-                );
-            }
-            claim => {
-                let waiting = if held.basket.waiting.is_empty() {
-                    ""
-                } else {
-                    ", plus their part of the pending dividends,"
-                };
-                step!(
-                    page,
-                    " a claim",
-                    "sells these shares{waiting} for {} τ of root stake: `{command}`",
-                    rounded(claim)
-                );
-            }
-        }
-        if held.claim > 0 && held.forfeited > 0 {
+        if held.claim == 0 {
             step!(
                 page,
                 "",
-                "claiming forfeits tiny holdings worth {} τ, which stay in the basket",
-                rounded(held.forfeited)
+                "a claim pays nothing until these shares are worth {} τ",
+                rounded(held.threshold)
             );
+        } else if held.forfeited > 0 {
+            let forfeited = rounded(held.forfeited);
+            step!(page, "", "claiming forfeits tiny holdings worth {forfeited} τ, which stay in the basket");
         }
+    }
+    if claim.proceeds == 0 {
+        return page.finish();
+    }
+
+    if all.len() > 1 {
+        page.line("All baskets");
+    }
+    let has_waiting = all.iter().any(|held| held.claim > 0 && !held.basket.waiting.is_empty());
+    let waiting = if has_waiting { ", plus their part of the pending dividends," } else { "" };
+    let sale = format!("these shares{waiting} for {} τ of root stake", rounded(claim.proceeds));
+    let fee = exact(claim.fee);
+    if claim.is_worthwhile() {
+        step!(page, " a claim", "sells {sale}, and costs a fee of {fee} τ: `{command}`");
+    } else {
+        step!(page, " a claim", "is not worth its fee of {fee} τ yet: it would sell {sale}");
     }
     page.finish()
 }

@@ -103,6 +103,15 @@ impl Page {
         }
     }
 
+    /// Adds the parts of a sum of TAO, each with its cause. Parts that are rounded to zero are left out.
+    fn gains(&mut self, parts: &[(i64, String)]) {
+        let width = parts.iter().map(|(gain, _)| signed(*gain).len()).max().unwrap_or(0);
+        for (gain, cause) in parts.iter().filter(|(gain, _)| signed(*gain) != signed(0)) {
+            let label = format!("{:INDENT$}{:>width$} τ ", "", signed(*gain));
+            self.paragraph(&label, label.chars().count(), &format!("from {cause}"));
+        }
+    }
+
     /// Says how many entries were left out, if there are more than `shown`.
     fn more(&mut self, indent: usize, all: usize, shown: usize) {
         if all > shown {
@@ -161,6 +170,12 @@ impl Page {
     fn finish(self) -> String {
         self.text.replace('\u{a0}', " ")
     }
+}
+
+/// An amount with its sign. An amount that is rounded to zero gets a plus.
+fn signed(units: i64) -> String {
+    let number = amount(units.unsigned_abs());
+    format!("{}{number}", if units < 0 && number != amount(0) { '-' } else { '+' })
 }
 
 /// Why a young subnet gets little TAO, and what to do about it.

@@ -1,12 +1,12 @@
 //! Formats the explanations of three risks: a stake loses value, a neuron or subnet is deregistered, and a halving
 //! lowers the emission.
 
-use super::{INDENT, MAX_ENTRIES, Page, amount, figures, grouped, price_of_whole, rounded};
+use super::{INDENT, MAX_ENTRIES, Page, amount, figures, grouped, price_of_whole, rounded, signed};
 use crate::{
     dissolution::{Dissolution, Proceeds},
     emission::{AlphaHalving, Emission, Halving, SubnetEmission},
     removal::{Candidate, Ranking, Removal, Removed},
-    stake::{Kind, Position, Stake, StakeChange},
+    stake::{BLOCKS_PER_DAY, DailyRewards, Depth, Kind, Position, Stake, StakeChange},
 };
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
 use taonet_support::layout::pastable;
@@ -63,12 +63,6 @@ fn dissolution(page: &mut Page, stake: &Stake, &Dissolution { netuid, block, pro
     step!(page, "", "{rule}. {others}, so {} τ was {removal}", rounded(recycled));
 }
 
-/// An amount with its sign. An amount that is rounded to zero gets a plus.
-fn signed(units: i64) -> String {
-    let number = amount(units.unsigned_abs());
-    format!("{}{number}", if units < 0 && number != amount(0) { '-' } else { '+' })
-}
-
 fn trade(trade: &StakeChange) -> String {
     let alpha = rounded(trade.alpha);
     let tao = rounded(trade.tao);
@@ -117,13 +111,8 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
 
     // Stake on root has no price, so its story is short.
     if held.netuid == ROOT {
-        step!(
-            page,
-            " result",
-            "{} τ from claimed root dividends{older} (for unclaimed ones: {})",
-            signed(held.gain),
-            pastable("taonet root claims")
-        );
+        result_on_root(page, held, older);
+        per_day(page, held);
         page.step(" risk", "no price risk: stake on root is held in TAO");
         return;
     }
@@ -142,30 +131,11 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         orders => format!(", in {orders} orders: the stake is too large for the pool to take in one"),
     };
     step!(page, " if sold now", "{} τ{how}", rounded(held.sale));
-    let at_most = if known_from.is_some() { "at most " } else { "" };
-    let has_percent = held.paid > held.gain.unsigned_abs() / 10 && known_from.is_none();
-    let percent = if has_percent {
-        format!(" ({:+.2} %)", held.gain as f64 * 100.0 / held.paid as f64)
-    } else {
-        String::new()
-    };
-    let gain = signed(held.gain);
-    let sum = if held.from_price.is_some() { ", which is the sum of" } else { "" };
-    step!(page, " result", "{at_most}{gain} τ{percent}{sum}");
-    let parts = [
-        (held.from_rewards, format!("rewards{older}: {} α", signed(held.rewards_alpha))),
-        (held.from_price, format!("the price, which is {} τ now", figures::price(held.price))),
-        (held.from_destroyed, "burned and recycled alpha".to_owned()),
-        (held.from_selling, "the sale itself, which lowers the price and pays a fee".to_owned()),
-    ];
-    let parts = Vec::from_iter(parts.into_iter().filter_map(|(gain, cause)| Some((gain?, cause))));
-    let width = parts.iter().map(|(gain, _)| signed(*gain).len()).max().unwrap_or(0);
-    for (gain, cause) in parts.iter().filter(|(gain, _)| signed(*gain) != signed(0)) {
-        step!(page, "", "{:>width$} τ from {cause}", signed(*gain));
-    }
+    result(page, held, older);
     if held.was_given > 0 || held.gave_away > 0 {
         page.step("", "alpha that was received or given away counts at its value at that time");
     }
+    per_day(page, held);
 
     if !held.trades.is_empty() {
         let bought = rounded(held.others_bought);
@@ -186,6 +156,65 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
             "alpha can lose its value: if all other stakers sold first, this stake would sell for {last} τ"
         );
     }
+}
+
+/// Adds the gain of a stake with its causes. `older` is a remark about pruned blocks, or empty if there are none.
+fn result(page: &mut Page, held: &Position, older: &str) {
+    let at_most = if older.is_empty() { "" } else { "at most " };
+    let has_percent = held.paid > held.gain.unsigned_abs() / 10 && older.is_empty();
+    let relative = if has_percent {
+        format!(" ({:+.2} %)", held.gain as f64 * 100.0 / held.paid as f64)
+    } else {
+        String::new()
+    };
+    let sum = if held.from_price.is_some() { ", which is the sum of" } else { "" };
+    step!(page, " result", "{at_most}{} τ{relative}{sum}", signed(held.gain));
+
+    let depth = held.depth.map(|Depth { since, growth }| {
+        let (change, impact) = if growth < 0.0 { ("shallower", "more") } else { ("deeper", "less") };
+        format!(
+            "the pool, which is {} {change} than in block {}, so the sale lowers the price {impact}",
+            figures::percent(growth.abs()),
+            grouped(since)
+        )
+    });
+    let parts = [
+        (held.from_rewards, format!("rewards{older}: {} α", signed(held.rewards_alpha))),
+        (held.from_price, format!("the price, which is {} τ now", figures::price(held.price))),
+        (held.from_destroyed, "burned and recycled alpha".to_owned()),
+        (held.from_selling, "the sale itself, which lowers the price and pays a fee".to_owned()),
+        (held.from_depth, depth.unwrap_or_default()),
+    ];
+    page.gains(&Vec::from_iter(parts.into_iter().filter_map(|(gain, cause)| Some((gain?, cause)))));
+}
+
+/// Adds what a stake on root has gained from its claims.
+fn result_on_root(page: &mut Page, held: &Position, older: &str) {
+    let claimed =
+        format!("claimed root dividends{older} (for unclaimed ones: {})", pastable("taonet root claims"));
+    if held.from_claim_fees == 0 {
+        return step!(page, " result", "{} τ from {claimed}", signed(held.gain));
+    }
+
+    step!(page, " result", "{} τ, which is the sum of", signed(held.gain));
+    page.gains(&[
+        (held.gain.saturating_sub(held.from_claim_fees), claimed),
+        (held.from_claim_fees, "the fees of the claims".to_owned()),
+    ]);
+}
+
+/// Adds the rewards of a day, if they are known.
+fn per_day(page: &mut Page, held: &Position) {
+    let Some(DailyRewards { blocks, tao }) = held.per_day else { return };
+    let unclaimed = if held.netuid == ROOT { ", claimed or not" } else { "" };
+    step!(
+        page,
+        " per day",
+        "{} τ of rewards in {} blocks{unclaimed}, at the average rate of the last {}",
+        rounded(tao),
+        grouped(BLOCKS_PER_DAY),
+        grouped(blocks)
+    );
 }
 
 /// The text about deregistrations. If `of` gives the hotkey and the name of a neuron, the text begins with that

@@ -7,8 +7,8 @@
 //! intermediate values, so `execute` runs the epoch's block again in this process and traces it.
 //!
 //! The submodules add more methods to `Node`: `shortfalls` finds rewards that a participant did not get, and why.
-//! `earlier_blocks` and `dissolutions` read the past, `market` explains prices and stakers, and `first_epoch` waits for
-//! an epoch.
+//! `earlier_blocks` and `dissolutions` read the past, `market` explains prices and stakers, `stakes` a coldkey's stake,
+//! and `first_epoch` waits for an epoch.
 //!
 //! A `PastState` (from `state_after`) fetches its entries from the node as they are read. A failed request looks like a
 //! missing entry, and is reported only by `finish`. So call `finish` after the last read and before using the result.
@@ -19,11 +19,17 @@ mod first_epoch;
 mod market;
 pub(crate) mod roles;
 mod shortfalls;
+mod stakes;
 pub(crate) mod terms;
 
-use super::{calls, history::next_epoch_hint, screens, signing::print_executed};
+use super::{
+    calls,
+    history::{next_epoch_hint, reader::if_kept},
+    screens,
+    signing::print_executed,
+};
 use crate::cli::{
-    input::{keys, lookup, names::Names},
+    input::{lookup, names::Names},
     output::{CliError, CommandResult, Output, legend, without_control_codes},
 };
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
@@ -35,15 +41,15 @@ use taonet_api::{
     client::{BlockingClient, PastState},
     proto,
 };
-use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
+use taonet_chain::{AccountId, Event, Hash, Network, query, state::StateRead};
 use taonet_explain::{
-    self as explain, BlockTrace, ExplainError, Record, baskets, collateral,
+    self as explain, BlockTrace, ExplainError, Record,
     epoch::{
         Epoch, Neuron, epoch, inherited,
         pay::{self, Role},
         rate_limit::waiting_validators,
     },
-    screen, stake,
+    screen,
 };
 use taonet_neuron::roles::MinerScore;
 use taonet_node::{cli::Global, directory::ScoreReport};
@@ -338,6 +344,13 @@ impl Node {
         let state = self.client.state_after(self.height);
         let value = read(&state);
         Ok(state.finish().map(|()| value)?)
+    }
+
+    /// Whether the node still has the state after a block.
+    fn has_state(&self, block: u64) -> Result<bool, CliError> {
+        let state = self.client.state_after(block);
+        taonet_chain::ledger::issuance::issuance(&state);
+        Ok(if_kept(state.finish())?.is_some())
     }
 
     /// Resolves the arguments to a netuid and a hotkey. The hotkey is `None` only if `neuron` is. The netuid is `None`
@@ -637,60 +650,6 @@ impl Node {
         }
 
         self.output.result(&scores_json(&scores), || screens::scores(&scores, &self.names));
-        Ok(())
-    }
-
-    /// `taonet explain stake`: what a coldkey's stakes cost and are worth, with its basket shares and its collateral.
-    fn stake(&self, account: Option<String>) -> Result<(), CliError> {
-        let account = self.names.coldkey(account.or_else(keys::of_neuron).as_deref().unwrap_or("//Alice"))?;
-        let (first, events) = self.past_events(&stake::EVENTS)?;
-
-        // If the events reach back to the first block, the genesis state completes the history.
-        let mut genesis = None;
-        if first == 1 {
-            let file = Genesis::from_toml(&self.client.ask(Client::genesis)?.toml);
-            genesis = Some(file.and_then(|file| MemoryChain::new(&file)).map_err(disagreement)?.state);
-        }
-
-        // An account without stakes may be a hotkey. In that case, explain the stakes of its owner.
-        let names = self.names.all();
-        let state = self.client.state_after(self.height);
-        let info = query::account(&state, &account);
-        let coldkey = if info.stakes.is_empty() { info.owner.unwrap_or(account) } else { account };
-
-        let genesis = genesis.as_ref().map(|state| state as &dyn StateRead);
-        let explained = stake::stake(&state, genesis, &events, &coldkey, &names);
-        let locked = collateral::collateral(&state, &coldkey, &names);
-        let shares = baskets::shares(&state, &coldkey);
-        let earning = pay::of_coldkey(&state, coldkey);
-        state.finish()?;
-
-        let dissolutions = self.dissolutions(&events, &coldkey, &explained);
-        let missing = self.shortfalls(&earning);
-        let note = self.read(|state| {
-            explained.subnets.iter().find_map(|subnet| explain::worth::note(state, subnet.netuid))
-        })?;
-
-        let mut json = json!(explained);
-        json["shortfalls"] = json!(missing.shortfalls);
-        json["dissolutions"] = json!(dissolutions);
-        json["baskets"] = json!(shares);
-        json["collateral"] = json!(locked);
-        json["note"] = note.into();
-
-        if let Some(note) = note {
-            self.output.note(note);
-        }
-        self.output.result(&json, || {
-            let gap = if shares.is_empty() { "" } else { "\n" };
-            let shares = screen::shares(&shares, &|hotkey| names.of(hotkey), &|hotkey| {
-                self.names.claim_command(hotkey, &coldkey)
-            });
-            let locked = screen::collateral(&locked);
-            let stake = screen::stake(&explained, &dissolutions, (first, self.height));
-            let stake = screen::with_causes(&stake, &missing.sentences);
-            format!("{stake}{gap}{shares}{locked}")
-        });
         Ok(())
     }
 

@@ -488,25 +488,32 @@ async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
     let key = of.account(&session.names)?;
     let answer = (session.client.account(&key).await?, session.client.coldkey(&key).await?);
 
-    // `shares` is `None` if the runtime has no baskets.
-    let read =
-        move |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::shares(state, &key));
-    let shares = session.read_at(Some(answer.0.height), read).await?;
+    // `held` is `None` if the runtime has no baskets.
+    let read = move |state: &dyn StateRead, _| {
+        runtime(state).baskets.then(|| {
+            let shares = explain::baskets::shares(state, &key);
+            let claim = explain::claim::Claim::of_baskets(state, &key, &shares);
+            (shares, claim)
+        })
+    };
+    let held = session.read_at(Some(answer.0.height), read).await?;
+    let has_baskets = held.is_some();
+    let (shares, claim) = held.filter(|(shares, _)| !shares.is_empty()).unzip();
+    let shares = shares.unwrap_or_default();
 
     let mut json = claims_json(&answer);
-    json["baskets"] = json!(shares.as_deref().unwrap_or_default());
-    let note = match shares.as_deref() {
-        None | Some([]) => None,
-        Some(_) => MarketNote::read(&session.client).await?.about_all(),
-    };
+    json["baskets"] = json!(shares);
+    json["claim"] = json!(claim);
+    let note = if shares.is_empty() { None } else { MarketNote::read(&session.client).await?.about_all() };
     json["note"] = note.into();
 
-    session.output.result(&json, || match shares.as_deref() {
-        None => screens::claims(&answer, &session.names),
-        Some([]) => "nothing to claim\n".into(),
-        Some(shares) => explain::screen::shares(shares, &|hotkey| session.names.show(hotkey), &|hotkey| {
-            session.names.claim_command(hotkey, &key)
-        }),
+    let names = &session.names;
+    session.output.result(&json, || match claim {
+        Some(claim) => {
+            explain::screen::shares(&shares, claim, &names.claim_command(&key), &|hotkey| names.show(hotkey))
+        }
+        None if has_baskets => "nothing to claim\n".into(),
+        None => screens::claims(&answer, names),
     });
     Ok(())
 }

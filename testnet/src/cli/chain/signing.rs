@@ -31,7 +31,7 @@ use crate::cli::{
     output::{Output, ask, figures, for_stderr},
 };
 use clap::Args;
-use std::fs;
+use std::{collections::BTreeSet, fs};
 use taonet_api::{
     ApiError, Client, ErrorName, Signer,
     client::Submitted,
@@ -43,6 +43,7 @@ use taonet_chain::{
     ledger::subnets::{self, ROOT},
     params::{ParamId, rules::Payout},
 };
+use taonet_explain::claim::Claim;
 use taonet_subnets::amount::{Alpha, Tao};
 use taonet_support::layout::pastable;
 
@@ -486,7 +487,7 @@ impl Session {
     }
 
     /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those
-    /// dividends would be lost.
+    /// dividends would be lost. It says nothing if they are worth less than the fee of a claim.
     async fn warn_of_lost_dividends(&self, signer: &AccountId, call: &Call) -> Result<(), ApiError> {
         let leaves_root = call
             .stake_flow()
@@ -497,11 +498,16 @@ impl Session {
 
         let stakes = self.client.account(signer).await?.stakes;
         let claimable = stakes.iter().filter(|stake| stake.claimable > 0);
-        let mut netuids: Vec<String> = claimable.map(|stake| stake.netuid.to_string()).collect();
-        netuids.dedup();
+        let netuids = BTreeSet::from_iter(claimable.map(|stake| stake.netuid as u16));
+        if netuids.is_empty() {
+            return Ok(());
+        }
 
-        if !netuids.is_empty() {
-            // One claim takes at most five subnets.
+        // One claim takes at most five subnets.
+        let coldkey = *signer;
+        let first = BTreeSet::from_iter(netuids.iter().copied().take(5));
+        if self.read(move |state, _| Claim::of_subnets(state, &coldkey, first)).await?.is_worthwhile() {
+            let netuids = Vec::from_iter(netuids.iter().map(u16::to_string));
             let first = netuids[..netuids.len().min(5)].join(",");
             let claim = self.names.signed_command(&format!("root claim -u {first}"), signer);
             self.output.note(format!(

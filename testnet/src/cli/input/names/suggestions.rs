@@ -71,10 +71,9 @@ impl Names {
         pastable(format!("taonet {own} -k {}{wrapped}", quoted(&self.key_of(signer))))
     }
 
-    /// The command with which `coldkey` claims from the basket of `hotkey`.
-    pub(crate) fn claim_command(&self, hotkey: &AccountId, coldkey: &AccountId) -> String {
-        let key = quoted(&self.key_of(coldkey));
-        pastable(format!("taonet root claim --hotkey {} -k {key}", self.argument(hotkey)))
+    /// The command with which `coldkey` claims from all its baskets. That has a lower fee than a claim from one.
+    pub(crate) fn claim_command(&self, coldkey: &AccountId) -> String {
+        pastable(format!("taonet root claim -k {}", quoted(&self.key_of(coldkey))))
     }
 
     /// Finds an account among the typed addresses and those that have names.
