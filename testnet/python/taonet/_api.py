@@ -363,7 +363,7 @@ class AnyNetwork(ABC):
     def payments(self, netuid: int = 1, epochs: int | None = None) -> list[Payment]:
         """The rewards of the last epochs, oldest first. Those marked `received` became stake at once.
 
-        Under runtime 495, the total stake grows by more than these, because `root_dividends` become a basket's stake.
+        Since runtime 495, the total stake grows by more than these, because `root_dividends` become a basket's stake.
         """
         return [Payment(**row) for row in self._pipe.ask("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
 
