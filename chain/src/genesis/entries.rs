@@ -32,10 +32,18 @@ const OWNER_CUT: &str = "owner_cut_accrued";
 pub(super) const PROTOCOL_ALPHA: &str = "protocol_alpha";
 pub(super) const IMMATURE_FUNDING: &str = "immature_funding";
 pub(super) const IMMATURE_PURCHASES: &str = "immature_purchases";
+const SPLIT_GAMMA: &str = "split_gamma";
 
 /// The keys that are among the parameters of a subnet. All others are among those of the network.
-pub(super) const OF_SUBNET: [&str; 6] =
-    [TAO_RESERVOIR, ALPHA_RESERVOIR, OWNER_CUT, PROTOCOL_ALPHA, IMMATURE_FUNDING, IMMATURE_PURCHASES];
+pub(super) const OF_SUBNET: [&str; 7] = [
+    TAO_RESERVOIR,
+    ALPHA_RESERVOIR,
+    OWNER_CUT,
+    PROTOCOL_ALPHA,
+    IMMATURE_FUNDING,
+    IMMATURE_PURCHASES,
+    SPLIT_GAMMA,
+];
 
 /// An integer with its spelling in the file, because the hash tells `7` from `007`, and `0` from no entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -121,6 +129,7 @@ impl Genesis {
             subnet.emission.immature_funding = Spelled::take(&mut subnet.params, &table, IMMATURE_FUNDING)?;
             subnet.emission.immature_purchases =
                 Spelled::take(&mut subnet.params, &table, IMMATURE_PURCHASES)?;
+            subnet.emission.split_gamma = Spelled::take(&mut subnet.params, &table, SPLIT_GAMMA)?;
         }
         Ok(())
     }
@@ -144,6 +153,7 @@ impl Genesis {
             put(&mut subnet.params, PROTOCOL_ALPHA, subnet.emission.protocol_alpha.text.as_ref());
             put(&mut subnet.params, IMMATURE_FUNDING, subnet.emission.immature_funding.text.as_ref());
             put(&mut subnet.params, IMMATURE_PURCHASES, subnet.emission.immature_purchases.text.as_ref());
+            put(&mut subnet.params, SPLIT_GAMMA, subnet.emission.split_gamma.text.as_ref());
         }
         copy
     }

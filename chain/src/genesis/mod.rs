@@ -172,6 +172,8 @@ pub struct CopiedEmission {
     pub immature_funding: Spelled<u128>,
     /// The immature TAO from purchases, with 64 fraction bits.
     pub immature_purchases: Spelled<u128>,
+    /// How much of `split_burn` that network gave to Gamma instead.
+    pub split_gamma: Spelled<u64>,
 }
 
 fn is_zero(number: &u64) -> bool {

@@ -31,7 +31,7 @@ use crate::{
         params, subnets,
     },
     old_rules,
-    params::{NetworkParams, Param, ParamId, names, rules::Share, runtimes::Runtime},
+    params::{NetworkParams, Param, ParamId, changes::Change, names, rules::Share, runtimes::Runtime},
     state::Overlay,
 };
 use serde::de::DeserializeOwned;
@@ -69,6 +69,11 @@ impl Runtime {
     pub const fn has_immature_tao(&self) -> bool {
         self.has(ParamId::flow_price_maturity_lambda)
     }
+
+    /// Whether this runtime rounds Gamma's part of a split on its own.
+    pub const fn has_gamma_part(&self) -> bool {
+        self.has_change(Change::ExactAlpha)
+    }
 }
 
 impl Genesis {
@@ -92,6 +97,9 @@ impl Genesis {
             if !runtime.has_immature_tao() {
                 subnet.emission.immature_funding = Spelled::default();
                 subnet.emission.immature_purchases = Spelled::default();
+            }
+            if !runtime.has_gamma_part() {
+                subnet.emission.split_gamma = Spelled::default();
             }
             if !runtime.has_copied_emission() {
                 subnet.emission = CopiedEmission::default();
@@ -163,6 +171,7 @@ impl Genesis {
             let immature = [&copied.immature_funding, &copied.immature_purchases];
             let lacks = amounts.map(|value| value.is_set() && !runtime.has_copied_emission()).into_iter();
             let lacks = lacks.chain(immature.map(|value| value.is_set() && !runtime.has_immature_tao()));
+            let lacks = lacks.chain([copied.split_gamma.is_set() && !runtime.has_gamma_part()]);
             if let Some((name, _)) = OF_SUBNET.into_iter().zip(lacks).find(|(_, is_lacking)| *is_lacking) {
                 return lacking(&table, name);
             }
@@ -231,6 +240,7 @@ impl Genesis {
             }
 
             subnet.add_stored_values(state, &field)?;
+            emission::set_gamma_part(state, netuid, subnet.emission.split_gamma.get());
 
             let part =
                 |bits: &Spelled<u128>| Maturing { amount: U64F64::from_bits(bits.get()), block: self.height };

@@ -41,6 +41,7 @@ tables! {
     GATE_BAR: Table<(), U64F64> = 185, "The bar of the emission gate.";
     RESERVOIRS: Table<u16, Reservoir> = 186, "The liquidity that waits until it fits a subnet's pool.";
     OWNER_CUTS: Table<u16, Alpha> = 187, "The sum of the owner's cuts that a subnet's epochs have paid.";
+    GAMMA_PARTS: Table<u16, u64> = 193, "In a fork, how much of a split's burned part the source gives to Gamma.";
 }
 
 /// The parameters that store a split, in the order of its parts. The miners' part is not stored.
@@ -91,7 +92,22 @@ pub(crate) fn stored_split(values: &AddedSubnetParams) -> Split {
     let owner = values.split_owner;
     let validator = values.split_validator;
     let miner = [burn, recycle, owner, validator].into_iter().fold(WHOLE, u64::saturating_sub);
-    Split { burn, recycle, owner, validator, miner }
+    Split::from_parts([burn, recycle, owner, validator, miner])
+}
+
+/// A subnet's [`split`] with the part that a fork has copied for Gamma, which only the rounding of a block needs.
+pub(crate) fn split_with_gamma(state: &dyn StateRead, netuid: u16) -> Split {
+    let split = split(state, netuid);
+    if split.burn == 0 {
+        return split;
+    }
+    Split { gamma: GAMMA_PARTS.read(state, &netuid), ..split }
+}
+
+pub(crate) fn set_gamma_part(state: &mut Overlay<'_>, netuid: u16, part: u64) {
+    if !old_rules::emission::rounds_parts_down(state) && part != GAMMA_PARTS.read(state, &netuid) {
+        GAMMA_PARTS.put_or_remove(state, &netuid, &part);
+    }
 }
 
 /// How the epoch that distributes `pending` rounds the neurons' rewards (emission.md section 8.1).
@@ -155,6 +171,10 @@ impl From<SplitError> for CallError {
 /// Stores a split. Returns false if a part is outside the range of its parameter.
 #[must_use]
 pub(crate) fn set_split(state: &mut Overlay<'_>, place: Place, split: &Split) -> bool {
+    if let Place::Subnet(netuid) = place {
+        set_gamma_part(state, netuid, split.gamma);
+    }
+
     SPLIT_PARAMS
         .into_iter()
         .zip(split.parts())
@@ -213,8 +233,9 @@ pub(crate) fn count_owner_cut(state: &mut Overlay<'_>, netuid: u16, cut: Alpha) 
     }
 }
 
-/// Removes the sum of a dissolved subnet's cuts.
+/// Removes the sum of a dissolved subnet's cuts, and its part for Gamma.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
+    set_gamma_part(state, netuid, 0);
     if OWNER_CUTS.contains(state, &netuid) {
         OWNER_CUTS.remove(state, &netuid);
     }

@@ -9,6 +9,8 @@ use taonet_subnets::{
 };
 
 flags! {
+    /// Each part of a block's alpha is rounded down, so that it does not matter how many parts there are.
+    rounds_parts_down before ExactAlpha;
     /// The split also decides the validators' amounts and the stored emission, and the default split rounds down.
     splits_stored_emission before ExactIncentives;
     /// A share and its pool's denominator are rounded separately, and an emptied pool keeps its shares.

@@ -121,7 +121,7 @@ pub(super) fn run(
         // Runtime 495 lets the owner choose how that alpha is split. Before, the split was the same everywhere.
         let issued = issued(live, reservoirs.get(&live.netuid));
         let accrual = if runtime.owner_split {
-            let split = emission::split(state, live.netuid);
+            let split = emission::split_with_gamma(state, live.netuid);
             let recycled = old_rules::emission::recycled(state, &split, emission)
                 .unwrap_or_else(|| split.recycled(emission));
             let proportion = proportion(issued.saturating_sub(recycled));

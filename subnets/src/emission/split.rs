@@ -39,6 +39,8 @@ pub struct Split {
     pub validator: u64,
     /// For miners.
     pub miner: u64,
+    /// How much of `burn` a fork's source gives to Gamma instead. Subtensor rounds that as a sixth part.
+    pub gamma: u64,
 }
 
 /// The limit that a split breaks.
@@ -73,12 +75,12 @@ impl Split {
     pub const fn with_owner_cut(cut: u16) -> Split {
         let owner = part_of_whole(cut as u64, u16::MAX as u64);
         let validator = (WHOLE - owner) / 2;
-        Split { burn: 0, recycle: 0, owner, validator, miner: WHOLE - owner - validator }
+        Split::from_parts([0, 0, owner, validator, WHOLE - owner - validator])
     }
 
     /// The split with these parts, in the order of [`Split::parts`].
     pub const fn from_parts([burn, recycle, owner, validator, miner]: [u64; 5]) -> Split {
-        Split { burn, recycle, owner, validator, miner }
+        Split { burn, recycle, owner, validator, miner, gamma: 0 }
     }
 
     /// The parts in subtensor's order: burn, recycle, owner, validator, miner.
@@ -139,7 +141,12 @@ impl Split {
 
     /// The alpha of each part, in the order of [`Split::parts`].
     fn amounts(&self, emission: Alpha) -> [Alpha; 5] {
-        let amounts = largest_remainder(emission.units(), &self.parts().map(u128::from));
+        let gamma = self.gamma.min(self.burn);
+        let shares = [self.burn - gamma, self.recycle, self.owner, self.validator, self.miner, gamma];
+        let mut amounts = largest_remainder(emission.units(), &shares.map(u128::from));
+
+        // Gamma's alpha is burned too.
+        amounts[0] += amounts[5];
         std::array::from_fn(|part| Alpha::new(amounts[part]))
     }
 
@@ -257,7 +264,7 @@ mod tests {
     }
 
     const fn split(owner: u64, validator: u64) -> Split {
-        Split { burn: 0, recycle: 0, owner, validator, miner: WHOLE - owner - validator }
+        Split::from_parts([0, 0, owner, validator, WHOLE - owner - validator])
     }
 
     /// The baseline for whole TAO on root, whole alpha issued, and a TAO weight in percent.
@@ -325,6 +332,17 @@ mod tests {
         }
         let capped = accrual(split(0, percent(1)));
         assert_eq!((capped.validator, capped.root), (Alpha::ZERO, Alpha::new(10_000_000)));
+    }
+
+    #[test]
+    fn the_part_of_gamma_is_rounded_on_its_own() {
+        let divide = |gamma| {
+            let split = Split::from_parts([percent(28), 0, 0, percent(37), percent(35)]);
+            let divided = Split { gamma, ..split }.divide(Alpha::new(10), U96F32::ZERO, true);
+            [divided.burned, divided.accrual.validator, divided.accrual.server].map(Alpha::units)
+        };
+        // One remainder of 0.8 gets a spare unit, but two of 0.4 lose to the miners' 0.5.
+        assert_eq!([0, percent(14)].map(divide), [[3, 4, 3], [2, 4, 4]]);
     }
 
     proptest! {

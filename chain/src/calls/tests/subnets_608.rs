@@ -41,7 +41,7 @@ fn a_split_may_destroy_any_share_and_give_miners_nothing() {
         let [recycle, owner, validator] = [recycle, owner, validator].map(|part| part_of_whole(part, 100));
         let burn = part_of_whole(burn, 100);
         let split =
-            Split { burn, recycle, owner, validator, miner: WHOLE - burn - recycle - owner - validator };
+            Split::from_parts([burn, recycle, owner, validator, WHOLE - burn - recycle - owner - validator]);
         let slots = Vec::from_iter((0..).zip(split.parts()));
         under_both(|state| {
             call(state, 1, OWNER, &Call::SetEmissionSplit { netuid: 1, slots: slots.clone() })?;
@@ -83,7 +83,7 @@ fn a_genesis_has_the_limits_of_its_runtimes_splits() {
 fn a_copied_split_may_always_burn_any_part() {
     let copied = |burn, recycle| {
         let [burn, recycle] = [burn, recycle].map(|part| part_of_whole(part, 100));
-        let split = Split { burn, recycle, owner: 0, validator: 1, miner: WHOLE - burn - recycle - 1 };
+        let split = Split::from_parts([burn, recycle, 0, 1, WHOLE - burn - recycle - 1]);
         [genesis_of_495(), newest_genesis()]
             .map(|genesis| emission::check_copied_split(genesis.runtime(), &split))
     };

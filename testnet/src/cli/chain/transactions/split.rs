@@ -108,7 +108,7 @@ async fn read(client: &Client, netuid: u16) -> Result<Split, ApiError> {
     let recycle = subnet.value(ParamId::split_recycle)?;
     let owner = subnet.value(ParamId::split_owner)?;
     let validator = subnet.value(ParamId::split_validator)?;
-    Ok(Split { burn, recycle, owner, validator, miner: miners_part(&[burn, recycle, owner, validator]) })
+    Ok(Split::from_parts([burn, recycle, owner, validator, miners_part(&[burn, recycle, owner, validator])]))
 }
 
 /// A split in fractions. `weights` are its exact parts, in (2^64 - 1)ths.

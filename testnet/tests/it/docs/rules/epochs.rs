@@ -125,7 +125,7 @@ fn dividends_are_split_by_the_kind_of_stake() {
 #[test]
 fn root_is_paid_from_the_validators_part_of_a_split() {
     let [burn, owner, validator] = [10, 30, 25].map(|percent| part_of_whole(percent, 100));
-    let split = Split { burn, recycle: 0, owner, validator, miner: WHOLE - burn - owner - validator };
+    let split = Split::from_parts([burn, 0, owner, validator, WHOLE - burn - owner - validator]);
 
     // With a root proportion of a half, root gets 20.5 % of all, and validators keep 4.5 %.
     let root = root_baseline(U96F32::from_ratio(1, 2));
