@@ -24,6 +24,7 @@ mod conversion;
 mod dissolution;
 mod effect;
 mod emission;
+mod flow;
 mod harmless;
 mod market;
 mod neurons;

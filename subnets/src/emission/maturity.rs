@@ -35,14 +35,18 @@ impl Maturing {
     /// The RAO that are still immature at block `now`.
     pub fn left_at(self, now: u64) -> U64F64 {
         let time = |block| clocks(block).into_iter().fold(U64F64::ZERO, U64F64::add);
-        let elapsed = time(now).sub(time(self.block));
-        if self.amount == U64F64::ZERO || elapsed > U64F64::from_int(VANISHES) {
-            return U64F64::ZERO;
-        }
-
-        let elapsed = elapsed.mul(U64F64::from_int(1u64 << TIME_BITS)).to_u64();
-        self.amount.mul(decay(elapsed, 1 << TIME_BITS))
+        left_after(self.amount, time(now).sub(time(self.block)))
     }
+}
+
+/// What is still immature of `amount` after the two [`clocks`] together have advanced by `elapsed`.
+pub fn left_after(amount: U64F64, elapsed: U64F64) -> U64F64 {
+    if amount == U64F64::ZERO || elapsed > U64F64::from_int(VANISHES) {
+        return U64F64::ZERO;
+    }
+
+    let elapsed = elapsed.mul(U64F64::from_int(1u64 << TIME_BITS)).to_u64();
+    amount.mul(decay(elapsed, 1 << TIME_BITS))
 }
 
 /// The two settings of the discount. If both are 0, there is none.

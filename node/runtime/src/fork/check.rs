@@ -25,10 +25,12 @@ use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{
     Code,
     conformance::{Commits, record_commits},
+    ledger::emission,
     memory::MemoryChain,
     state::{MemoryState, Overlay, tree::Tree},
 };
 use taonet_node::substrate::{Progress, Reader};
+use taonet_subnets::fixed::U64F64;
 
 /// The result of a check.
 #[derive(Debug, Default)]
@@ -84,6 +86,8 @@ pub struct Difference {
 struct Replay {
     netuid: u16,
     block: u64,
+    /// The bar of the emission gate before the block.
+    earlier_bar: U64F64,
     after: MemoryState,
 }
 
@@ -96,8 +100,9 @@ impl Replay {
         fork.state.apply(&changes);
         fork.tree = Tree::of(&fork.state);
 
+        let earlier_bar = emission::gate_bar(&fork.state);
         fork.produce(Vec::new());
-        Replay { netuid, block, after: fork.state }
+        Replay { netuid, block, earlier_bar, after: fork.state }
     }
 }
 

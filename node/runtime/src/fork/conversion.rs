@@ -14,8 +14,8 @@
 //! The fork does not copy miners' addresses, unrevealed commits, locks, or the unclaimed root dividends of runtime 425.
 
 use super::{
-    baskets, dissolution, effect::Effect, emission, market::market, neurons, params, record, source::Source,
-    supply,
+    baskets, dissolution, effect::Effect, emission, flow, market::market, neurons, params, record,
+    source::Source, supply,
 };
 use crate::ApiError;
 use taonet_chain::{
@@ -70,6 +70,7 @@ pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError>
     let gate_bar = source.find_if(|rules| rules.emission_gate, "EmissionGateBar", &());
     genesis.source.gate_bar = Spelled::new(gate_bar.unwrap_or(0));
     genesis.source.burned_tao = Spelled::new(burned.units());
+    flow::note_settings(source);
     if record.root_members.len() > SubnetParams::ROOT.max_allowed_uids.into() {
         genesis
             .root

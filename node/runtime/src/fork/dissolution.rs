@@ -12,7 +12,7 @@ use taonet_subnets::amount::Alpha;
 
 /// Adds the claims. Call this after `supply::fit_alpha`, because they get only the alpha that is left.
 pub(super) fn add(source: &Source, genesis: &mut Genesis, record: &ForkRecord) {
-    let block = source.counter("TaoInRefundDeploymentBlock", "TotalStake", &());
+    let block = source.setting::<u64>("TaoInRefundDeploymentBlock").unwrap_or(0);
     if block > 0 {
         genesis.params.insert(ParamId::pool_claim_block.name().to_owned(), block.into());
     }

@@ -1,19 +1,14 @@
 //! Copies the emission state of a subnet: how its alpha is split among the participants, and the amounts that wait in
 //! its reservoirs.
 
-use super::{effect::Effect, params::texts, source::Source};
-use crate::storage::types::{Clocks, Unmatured};
+use super::{effect::Effect, flow, params::texts, source::Source};
 use taonet_chain::{
     genesis::{GenesisSubnet, Spelled},
     ledger::emission::check_copied_split,
-    params::{AddedSubnetParams, ParamId, runtimes::Runtime},
+    params::{AddedSubnetParams, ParamId},
 };
 use taonet_subnets::{
-    emission::{
-        maturity::{Maturing, TIME_CONSTANTS},
-        split::{Split, WHOLE},
-    },
-    fixed::U64F64,
+    emission::split::{Split, WHOLE},
     values,
 };
 
@@ -28,27 +23,8 @@ pub(super) fn add(source: &Source, subnet: &mut GenesisSubnet) {
     subnet.emission.alpha_reservoir = Spelled::new(alpha.unwrap_or(0));
     subnet.emission.owner_cut = Spelled::new(cut.unwrap_or(0));
 
-    add_immature(source, subnet);
+    flow::add_immature(source, subnet);
     add_split(source, subnet);
-}
-
-/// Copies the TAO of the subnet's pool that is still immature.
-fn add_immature(source: &Source, subnet: &mut GenesisSubnet) {
-    let now = source.get::<u32>("System.Number", &()).into();
-    let left = |amount: U64F64, (clock, _): Clocks| {
-        let block = U64F64::from_bits(clock.bits).mul(U64F64::from_int(TIME_CONSTANTS[0])).round();
-        let block = u64::try_from(block).unwrap_or(now);
-        Spelled::new(Maturing { amount, block }.left_at(now).to_bits())
-    };
-
-    let netuid = subnet.netuid;
-    let funding = source.find_if::<(u64, Clocks)>(Runtime::has_immature_tao, "SubnetInitialFunding", &netuid);
-    if let Some((amount, at)) = funding {
-        subnet.emission.immature_funding = left(U64F64::from_int(amount), at);
-    }
-    if let Some(bought) = source.find_if::<Unmatured>(Runtime::has_immature_tao, "FlowUnmatured", &netuid) {
-        subnet.emission.immature_purchases = left(U64F64::from_bits(bought.withheld.bits), bought.last);
-    }
 }
 
 /// Copies the subnet's emission split. If the source has no splits, the genesis later derives one from the owner's cut.
@@ -81,8 +57,12 @@ fn add_split(source: &Source, subnet: &mut GenesisSubnet) {
     let ids = [ParamId::split_burn, ParamId::split_recycle, ParamId::split_owner, ParamId::split_validator];
     let values = ids.into_iter().zip([burn, recycle, owner, validator].map(i128::from));
     subnet.params.extend(texts(source, Some(subnet.netuid), &values.collect()));
+    if source.runtime().has_gamma_part() {
+        subnet.emission.split_gamma = Spelled::new(unmodelled);
+    }
 
-    if unmodelled > 0 {
+    // The other subnets pay nobody anyway.
+    if unmodelled > 0 && subnet.netuid == source.forked.get() {
         let part = values::show_percent(unmodelled, WHOLE);
         let clause = format!(
             "its emission split gives {part} to recipients that taonet does not model, such as Gamma; the fork burns \

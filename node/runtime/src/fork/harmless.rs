@@ -2,7 +2,7 @@
 //! of other unknown items, but not of these.
 
 /// The names, without the pallet `SubtensorModule`. A final `*` stands for any text.
-const HARMLESS: [&str; 7] = [
+const HARMLESS: [&str; 10] = [
     // Migrations.
     "AlphaMapLastKey AlphaV2MapLastKey HasMigrationRun Swap.HasMigrationRun",
     // Indices, cursors, and records of the past.
@@ -20,8 +20,16 @@ const HARMLESS: [&str; 7] = [
     // Features that no epoch reads.
     "Commitments.Channel* Commitments.CommitBurnSequence Ethereum.* NetworkRegistrationEscrow \
      RandomnessCollectiveFlip.*",
-    // The fork reads these with `Source::counter`, and applies them.
-    "AlphaShareEpoch AlphaSharePoolEpoch TaoInRefundDeploymentBlock",
+    // How a basket is divided among its stakers, whom a fork merges. And a constant part of the issuance.
+    "DeferredBasket* IssuanceAccountingGap",
+    // Only the flow gate and lending read these.
+    "FlowBurnBonusBps FlowCoverCapBps FlowGateTemperature FlowLockBonusBps FlowPendingCoverBps FlowShortMinHold \
+     FlowStartBlock",
+    // What becomes of Gamma's part of a split, which has a note of its own.
+    "PendingGammaEmission SubnetGammaPrice UnconvertedGammaEmission",
+    // The fork reads these with `Source::counter` or `Source::setting`, and applies them or adds a note.
+    "AlphaShareEpoch AlphaSharePoolEpoch FlowDecayCheckpoint FlowDecayRate FlowGateEnabled FlowMaturityCheckpoint \
+     FlowMaturityRate PriceGateEnabled Swap.DefaultFeeRateStore TaoInRefundDeploymentBlock",
 ];
 
 /// Whether `Pallet.Item` is harmless.

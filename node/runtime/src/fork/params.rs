@@ -152,6 +152,11 @@ fn read(source: &Source, netuid: Option<u16>, is_wanted: fn(&Param) -> bool) -> 
         ParamId::alpha_low => Some(source.find::<(u16, u16)>("AlphaValues", &netuid?)?.0.into()),
         ParamId::alpha_high => Some(source.find::<(u16, u16)>("AlphaValues", &netuid?)?.1.into()),
         ParamId::root_claim_threshold => Some(source.find::<i128>("RootClaimableThreshold", &netuid?)? >> 32),
+        // A pool without a fee of its own has the network's, if the source has such a setting.
+        ParamId::fee_rate if source.stored("Swap.FeeRate", &netuid?) == Some(None) => {
+            let of_network = source.setting::<u16>("Swap.DefaultFeeRateStore");
+            of_network.map(i128::from).or_else(|| of_item(source, netuid, param))
+        }
         _ => of_item(source, netuid, param),
     };
 

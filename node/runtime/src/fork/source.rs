@@ -311,19 +311,32 @@ impl Source {
         own
     }
 
-    /// A counter of `SubtensorModule` that this program does not declare, and that has the keys of the item `beside`.
-    /// It is 0 if the source lacks it.
+    /// A counter that this program does not declare, and that has the keys of the item `beside`. It is 0 if the source
+    /// lacks it.
     pub(super) fn counter(&self, name: &str, beside: &str, key: &impl Encode) -> u64 {
-        if !self.schema.have_same_keys(&full_name(name), &full_name(beside)) {
-            self.used.borrow_mut().insert(full_name(name), self.has(name).then_some("has different keys"));
-            return 0;
+        self.undeclared(name, beside, key).unwrap_or(0)
+    }
+
+    /// A single value that this program does not declare; `None` if the source lacks it, or if it is not known yet.
+    pub(super) fn setting<V: Decode>(&self, name: &str) -> Option<V> {
+        self.undeclared(name, "TotalStake", &())
+    }
+
+    /// Like [`Source::find`], for an item that has the keys of the item `beside` of `SubtensorModule`.
+    fn undeclared<V: Decode>(&self, name: &str, beside: &str, key: &impl Encode) -> Option<V> {
+        let name = full_name(name);
+        if !self.schema.have_same_keys(&name, &full_name(beside)) {
+            let difference = self.has(&name).then_some("has different keys");
+            self.used.borrow_mut().insert(name, difference);
+            return None;
         }
 
         // Only declared items have raw keys. So build the key of `beside`, and replace its prefix.
+        let (pallet, item) = name.split_once('.')?;
         let mut raw = storage::raw_key("SubtensorModule", beside, &key.encode());
-        let prefix = storage::raw_prefix("SubtensorModule", name);
+        let prefix = storage::raw_prefix(pallet, item);
         raw[..prefix.len()].copy_from_slice(&prefix);
-        self.fetched(raw).flatten().and_then(|bytes| self.decode(name, bytes)).unwrap_or(0)
+        self.decode(&name, self.fetched(raw)?.or_else(|| self.schema.default_of(&name))?)
     }
 
     fn decode<V: Decode>(&self, name: &str, mut bytes: &[u8]) -> Option<V> {

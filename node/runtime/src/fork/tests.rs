@@ -10,7 +10,7 @@ use crate::{
 use taonet_chain::{
     AccountId, Body, Call, DevOptions, Genesis, Keypair, Transaction,
     call::Field,
-    extrinsic::{Edition, SPEC_VERSION, codec::Encode},
+    extrinsic::{Edition, codec::Encode},
     ledger::{
         accounts, added_params, baskets, collateral, epochs, identities, liquid, neurons, params, stakes,
         subnets,
@@ -19,7 +19,10 @@ use taonet_chain::{
     params::{Param, Scope, revisions::Revision, runtimes::Runtime},
     violations,
 };
-use taonet_subnets::amount::{Alpha, Tao};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    emission::split::part_of_whole,
+};
 
 const NETUID: u16 = 1;
 
@@ -61,11 +64,16 @@ fn original() -> MemoryChain {
 }
 
 fn fork(chain: &MemoryChain) -> Genesis {
-    read(chain, &mut source(), NETUID).expect("a genesis")
+    read(chain, &mut source_of(Edition::of(&chain.state)), NETUID).expect("a genesis")
+}
+
+fn source_of(edition: Edition) -> Source {
+    let metadata = cached(14, 250, edition).expect("metadata");
+    Source::new(edition.spec_version(), &metadata).expect("the metadata can be read")
 }
 
 fn source() -> Source {
-    Source::new(SPEC_VERSION, &metadata(14, 250).expect("metadata")).expect("the metadata can be read")
+    source_of(Edition::Short)
 }
 
 /// Forks as a client does. Values that `source` already has are not read again.
@@ -125,12 +133,12 @@ fn the_next_epochs_of_a_fork_pay_the_same() {
     assert_eq!(violations(&fork.state), []);
 }
 
-/// A network of runtime 495 in which every newer rule has left some state. Subnet 1 is below the gate's bar, and has
-/// three mechanisms, a split, collateral and baskets.
-fn newest(consensus: &str) -> MemoryChain {
+/// A network with mainnet's settings, in which every rule since runtime 425 has left some state. Subnet 1 is below the
+/// gate's bar, and has three mechanisms, a split, collateral and baskets.
+fn newer(runtime: &Runtime, consensus: &str) -> MemoryChain {
     let mut genesis = Genesis::dev(DevOptions::default())
         .with_newest_revision()
-        .with_runtime(Runtime::LATEST)
+        .with_runtime(runtime)
         .with_live_settings()
         .for_new_network();
     genesis.params.insert("emission_bar_rank".to_owned(), 1.into());
@@ -207,15 +215,14 @@ fn newer_economy(chain: &MemoryChain) -> impl PartialEq + std::fmt::Debug {
 }
 
 #[test]
-fn the_next_epochs_of_a_fork_pay_the_same_under_the_newest_runtime() {
-    for consensus in ["yuma", "null"] {
-        let mut original = newest(consensus);
+fn the_next_epochs_of_a_fork_pay_the_same_under_the_newer_runtimes() {
+    for (runtime, consensus) in
+        [(Runtime::up_to(495), "yuma"), (Runtime::LATEST, "yuma"), (Runtime::LATEST, "null")]
+    {
+        let mut original = newer(runtime, consensus);
         let genesis = fork(&original);
         let record = genesis.fork.clone().expect("the table");
-        assert_eq!(
-            (record.source_runtime, genesis.runtime()),
-            (Runtime::LATEST.number.into(), Runtime::LATEST)
-        );
+        assert_eq!((record.source_runtime, genesis.runtime()), (runtime.number.into(), runtime));
         assert_eq!((record.mechanisms.len(), record.collateral.len(), record.commitments.len()), (2, 1, 1));
         assert!(
             record.baskets.iter().any(|basket| basket.shares > 0 && !basket.holdings.is_empty()),
@@ -230,7 +237,7 @@ fn the_next_epochs_of_a_fork_pay_the_same_under_the_newest_runtime() {
         while original.head.height < 105 {
             original.produce(Vec::new());
             fork.produce(Vec::new());
-            let place = format!("{consensus}, block {}", original.head.height);
+            let place = format!("{}, {consensus}, block {}", runtime.number, original.head.height);
             assert_eq!(
                 epochs::vectors(&fork.state, NETUID),
                 epochs::vectors(&original.state, NETUID),
@@ -249,7 +256,7 @@ fn the_next_epochs_of_a_fork_pay_the_same_under_the_newest_runtime() {
 
 #[test]
 fn a_file_that_is_cut_anywhere_is_refused() {
-    let text = fork(&newest("yuma")).to_toml();
+    let text = fork(&newer(Runtime::LATEST, "yuma")).to_toml();
     let whole = text.trim_end().len();
     for end in (0..whole)
         .filter(|end| text.is_char_boundary(*end) && (end % 7 == 0 || text[*end..].starts_with('\n')))
@@ -275,11 +282,39 @@ fn a_source_between_two_runtimes_gets_the_nearer_rules() {
 
 #[test]
 fn a_fork_survives_its_file() {
-    let genesis = fork(&newest("yuma"));
+    let genesis = fork(&newer(Runtime::LATEST, "yuma"));
     let text = genesis.to_toml();
     let read = Genesis::from_toml(&text).unwrap_or_else(|error| panic!("{error}\n{text}"));
     assert_eq!(read, genesis.clone().with_revision(Revision::LATEST));
     assert_eq!(read.hash(), genesis.hash());
+}
+
+#[test]
+fn a_file_without_a_runtime_has_the_first() {
+    let text = fork(&original()).to_toml();
+    let older = text.replace("\nruntime = \"425\"", "");
+    assert_ne!(older, text);
+    assert_eq!(Genesis::from_toml(&older).expect("a genesis").runtime(), Runtime::FIRST);
+}
+
+#[test]
+fn a_fork_rounds_the_part_of_gamma_on_its_own() {
+    // Of one alpha, the burn and Gamma each leave 0.4 units over, and the miners 0.5.
+    let parts = [300_000_004, 0, 1_200_000_000, 4_400_000_007, 3_599_999_985];
+    let parts = Vec::from(parts.map(|part| part_of_whole(part, 10_000_000_000)));
+    let mut known = source_of(Edition::Runtime608);
+    let key = storage::raw_key("SubtensorModule", "SubnetEmissionWeights", &NETUID.encode());
+    known.values.insert(key, Some(parts.encode()));
+    let text = read(&newer(Runtime::LATEST, "yuma"), &mut known, NETUID).expect("a genesis").to_toml();
+
+    let mut fork = MemoryChain::new(&Genesis::from_toml(&text).expect("a file")).expect("a genesis");
+    let for_miners = |chain: &MemoryChain| {
+        subnets::state_of(&chain.state, NETUID).expect("a subnet").pending.server.units()
+    };
+    let before = for_miners(&fork);
+    fork.produce(Vec::new());
+    assert_eq!(for_miners(&fork) - before, 359_999_999);
+    assert_eq!(violations(&fork.state), []);
 }
 
 #[test]
@@ -331,9 +366,7 @@ fn a_false_value_is_refused_or_the_fork_runs_an_epoch() {
 #[test]
 fn a_fork_copies_every_parameter_that_has_a_storage_item() {
     let mut older = source();
-    let edition = Edition::Runtime608;
-    let metadata = cached(14, 250, edition).expect("metadata");
-    let mut newest = Source::new(edition.spec_version(), &metadata).expect("the metadata can be read");
+    let mut newest = source_of(Edition::Runtime608);
 
     for param in Param::all().filter(|param| param.storage_item().is_some() && param.min < param.max) {
         let runtime = Runtime::ALL.iter().find(|runtime| runtime.has(param.id)).expect("a runtime has it");

@@ -83,7 +83,17 @@ fn a_fork_of_runtime_495_pays_the_same_next_epoch_as_its_source_and_as_its_compa
 
     let folder = home.0.path().join("report");
     let report = folder.display().to_string();
-    let compared = home.json(&["--json", "compare", &file, "--epochs", "1", "--report", &report]);
+    let compared = home.json(&[
+        "--json",
+        "compare",
+        &file,
+        "--runtime",
+        "425,495",
+        "--epochs",
+        "1",
+        "--report",
+        &report,
+    ]);
     assert_eq!((text(&compared, "before"), text(&compared, "after")), ("runtime 425", "runtime 495"));
     let subnet = &compared["subnets"][0];
     assert!(

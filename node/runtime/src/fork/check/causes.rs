@@ -20,9 +20,12 @@ use std::collections::BTreeSet;
 use taonet_chain::{
     genesis::fork::ForkRecord,
     ledger::{added_params, emission, epochs, subnets::ROOT},
-    params::{revisions::Revision, runtimes::Runtime},
+    params::{changes::Change, revisions::Revision, runtimes::Runtime},
 };
-use taonet_subnets::emission::split::Split;
+use taonet_subnets::{
+    emission::{gate::BAR_INTERVAL, split::Split},
+    fixed::U64F64,
+};
 
 /// At most this many causes are named, and as many storage items.
 const NAMED: usize = 8;
@@ -47,6 +50,7 @@ pub(super) fn all(
     let found = [
         (erased_weights(erased), Effect::Epoch),
         (rewards.and_then(|rewards| own_rounding(replay, rewards)), Effect::Rewards),
+        (raised_bar(replay), Effect::Markets),
         (other_runtime(replay, record.source_runtime), Effect::Everything),
     ];
     let found = found
@@ -110,7 +114,8 @@ fn erased_weights(uids: &[u16]) -> Option<String> {
     })
 }
 
-/// A cause if the subnet has its own emission split, and the rewards differ by no more than rounding could explain.
+/// A cause if the subnet has its own emission split under runtime 495, and the rewards differ by no more than rounding
+/// could explain.
 fn own_rounding(replay: &Replay, rewards: &Compared) -> Option<String> {
     let Replay { netuid, after, .. } = replay;
 
@@ -121,11 +126,23 @@ fn own_rounding(replay: &Replay, rewards: &Compared) -> Option<String> {
     let is_small =
         rewards.differences.iter().all(|difference| difference.source.abs_diff(difference.fork) <= tolerance);
 
-    let has_split =
-        added_params::runtime(after).owner_split && emission::split(after, *netuid) != Split::DEFAULT;
-    (is_small && has_split).then(|| {
-        "The subnet uses a custom emission split. It is not known how mainnet rounds neuron emissions in that \
-         case, and these differences are small enough to be rounding errors."
+    let runtime = added_params::runtime(after);
+    let is_inexact = runtime.owner_split && !runtime.has_change(Change::ExactIncentives);
+    (is_small && is_inexact && emission::split(after, *netuid) != Split::DEFAULT).then(|| {
+        format!(
+            "The subnet uses a custom emission split, which taonet does not round like mainnet under runtime {}. \
+             These differences are small enough to be rounding errors.",
+            runtime.number
+        )
+    })
+}
+
+/// A cause if the fork has raised the bar of the emission gate in a block in which subtensor keeps it.
+fn raised_bar(replay: &Replay) -> Option<String> {
+    let is_kept = replay.earlier_bar > U64F64::ZERO && !replay.block.is_multiple_of(BAR_INTERVAL);
+    (is_kept && emission::gate_bar(&replay.after) > replay.earlier_bar).then(|| {
+        "The bar of the source's emission gate is so low that subtensor's arithmetic overflows. On a small network, \
+         taonet raises such a bar. Check a later epoch."
             .to_owned()
     })
 }

@@ -137,7 +137,7 @@ pub(super) fn all(source: &Source, replay: &Replay, earlier: &Earlier) -> Check 
 /// The UIDs whose results can be compared: those that no registration in the block has reset. Fails with the reason if
 /// the epoch cannot be compared at all.
 fn kept_uids(source: &Source, replay: &Replay, check: &mut Check) -> Result<Vec<u16>, &'static str> {
-    let Replay { netuid, block, after } = replay;
+    let Replay { netuid, block, after, .. } = replay;
     let own = neurons::count(after, *netuid);
     let theirs = source.get::<u16>("SubnetworkN", netuid);
 
@@ -235,7 +235,7 @@ fn of_epoch(source: &Source, replay: &Replay, check: &mut Check) {
 /// The UIDs to which a transaction of the block has reset all bonds.
 fn reset_bonds(source: &Source, replay: &Replay) -> Vec<u16> {
     const NAME: &str = "Commitments.LastBondsReset";
-    let Replay { netuid, block, after } = replay;
+    let Replay { netuid, block, after, .. } = replay;
     if !params::subnet(after, *netuid).bonds_reset_enabled || !source.has_optional(NAME) {
         return Vec::new();
     }
