@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import random
 import sys
 from collections import Counter
@@ -54,6 +55,10 @@ class Baseline:
 
 def run_baseline(world: World, seed: int, *, is_mirrored: bool) -> Baseline:
     """An honest run with a newcomer every four epochs. If mirrored, hotkeys get their levels in the opposite order."""
+    if math.isclose(world.miner_share, 0, abs_tol=1e-6):
+        remedy = "Lower `split_burn` or `split_recycle` for the audit, as in params={'split_burn': 0}."
+        raise invalid("the subnet's split gives miners nothing, so no attack can earn anything", remedy)
+
     design = world.design
     run = Run(world, seed, range(design.best, -1, -1) if is_mirrored else None)
     run_honestly(run, 1)

@@ -108,6 +108,12 @@ class World(ABC):
     def has_challenger(self) -> bool:
         return CHALLENGER in self.validators
 
+    @property
+    def miner_share(self) -> float:
+        """The part of the subnet's alpha that its split leaves to miners."""
+        others = sum(float(self.settings[f"split_{part}"]) for part in ("burn", "recycle", "owner", "validator"))
+        return 1 - others
+
     def would_permit(self, stake: float, stakes: Stakes) -> bool:
         """Whether a neuron with so much stake gets a validator permit."""
         larger = sum(other > stake for other in stakes.stake)
@@ -471,8 +477,7 @@ class OffChainWorld(World):
         self._tempo = int(self.settings["tempo"])
 
         # The miners' emission per epoch. A young subnet emits one alpha in each block.
-        others = sum(float(self.settings[f"split_{part}"]) for part in ("burn", "recycle", "owner", "validator"))
-        self._alpha = self._tempo * (1 - others)
+        self._alpha = self._tempo * self.miner_share
 
         self.reset([])
 
