@@ -37,7 +37,7 @@ SMALL = {"tempo": 10, "neurons": 16}
 
 def audit(design: dict[str, Any], tempo: int, **arguments: Any) -> Audit:
     with redirect_stderr(io.StringIO()):
-        return Taonet().audit({"runtime": 495, "subnet": [{"name": "audited", "tempo": tempo}]}, **design, **arguments)
+        return Taonet().audit({"subnet": [{"name": "audited", "tempo": tempo}]}, **design, **arguments)
 
 
 def times() -> None:

@@ -323,7 +323,7 @@ class AnyNetwork(ABC):
         return self._matrix("bonds", netuid, mechanism)
 
     def issuance(self) -> float:
-        """All TAO that exists, in accounts and in pools. It decides when the block emission halves."""
+        """All TAO that has been issued, including what was burned. It decides when the block emission halves."""
         return float(self._pipe.ask("get.state.issuance"))
 
     def balance(self, who: str) -> float:

@@ -108,7 +108,7 @@ class Taonet(Auditor, Driller):
 
         `file` is looked up in `folder`, and then in the current folder. `options` and `blocks` are passed to
         `taonet up`. `env` sets variables for the programs, and wins over the file's. `runtime` is a number such as
-        425, or `"latest"`.
+        495, or `"latest"`.
 
         `params` sets parameters of the network and of all subnets, in the units of `AnyNetwork.params`. It may also be
         a subnet's hyperparameters as the SDK returns them, or as `btcli` prints them in JSON. `overrides`

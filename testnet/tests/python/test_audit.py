@@ -17,7 +17,7 @@ from taonet import Attack, TaonetError
 from taonet._audit import shapes
 from taonet._audit.contest import Effect, SequentialTest, standard_error
 
-NETWORK = {"runtime": 495, "subnet": [{"name": "audited", "tempo": 10}]}
+NETWORK = {"subnet": [{"name": "audited", "tempo": 10}]}
 PAGE = Path(__file__).parents[3] / "docs/book/audit.md"
 
 
@@ -123,6 +123,13 @@ def test_a_burn_share_halves_the_pay_in_a_market_with_commit_reveal(audit):
         return audit(file, **gamed.design(validate), **changes, attacks=[honest])["honest"].earned
 
     assert 0 < pay(1) == pytest.approx(pay(0) / 2, rel=0.01)
+
+
+def test_a_split_without_miners_is_refused_and_the_hint_helps(audit):
+    file = {"subnet": [{"name": "s", "tempo": 10, "params": {"split_burn": 0.41}}]}
+    with pytest.raises(TaonetError, match="gives miners nothing.*\n.*'split_burn': 0"):
+        audit(file, attacks=[honest])
+    assert audit(file, attacks=[honest], params={"split_burn": 0})["honest"].earned > 0
 
 
 def test_a_market_is_the_default_unless_the_file_has_its_own_pool(audit):

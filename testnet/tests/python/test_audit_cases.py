@@ -32,7 +32,7 @@ MORE_CASES = [
 
 
 def network(tempo=10, **keys):
-    return {"runtime": 495, "network": {"authorities": 1}, "subnet": [{"name": "gamed", "tempo": tempo, **keys}]}
+    return {"network": {"authorities": 1}, "subnet": [{"name": "gamed", "tempo": tempo, **keys}]}
 
 
 @pytest.mark.parametrize("tempo", [10, 360])

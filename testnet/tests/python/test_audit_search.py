@@ -15,7 +15,7 @@ from taonet import Attack, Audit, AuditRow, Late, TaonetError
 from taonet._audit import world
 from taonet._pipe import Pipe
 
-NETWORK = {"runtime": 495, "subnet": [{"name": "audited", "tempo": 10}]}
+NETWORK = {"subnet": [{"name": "audited", "tempo": 10}]}
 
 
 @pytest.fixture

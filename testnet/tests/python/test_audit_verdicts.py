@@ -13,7 +13,7 @@ from taonet import Attack, Late, Reply, TaonetError
 from taonet._audit.referee import Referee
 from taonet._audit.run import Run
 
-NETWORK = {"runtime": 495, "subnet": [{"name": "audited", "tempo": 10}]}
+NETWORK = {"subnet": [{"name": "audited", "tempo": 10}]}
 
 
 @pytest.fixture

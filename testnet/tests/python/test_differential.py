@@ -97,7 +97,7 @@ def describe(dice, has_market):
 
     params = {"pending_childkey_cooldown": 5, "all_precompiles": True}
     params |= dice.choice([{}, {"sdk_reveal_timing": False}])
-    return {"runtime": dice.choice([425, 495]), "network": {"authorities": 1, "params": params}, "subnet": subnets}
+    return {"runtime": dice.choice([495, 608]), "network": {"authorities": 1, "params": params}, "subnet": subnets}
 
 
 def plain(value):

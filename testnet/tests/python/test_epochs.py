@@ -22,7 +22,7 @@ def start(request, taonet):
 
 
 @pytest.mark.parametrize(
-    ("runtime", "tempo", "block"), [(495, 40, 61), (495, 20, 41), (495, 12, 33), (495, 5, 31), (425, 40, 70)]
+    ("runtime", "tempo", "block"), [(608, 40, 61), (608, 20, 41), (608, 12, 33), (608, 5, 31), (425, 40, 70)]
 )
 def test_the_next_epoch_runs_when_it_is_announced_after_a_change_of_the_tempo(start, runtime, tempo, block):
     net = start(network(), runtime=runtime)

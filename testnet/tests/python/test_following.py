@@ -372,6 +372,6 @@ def test_status_is_a_result_and_a_saved_network_keeps_its_runtime(taonet):
     net = taonet.up(network())
     net.save("saved")
     with pytest.raises(TaonetError, match="saved network's runtime"):
-        taonet.up(state="saved", runtime=495)
+        taonet.up(state="saved", runtime=608)
     net.kill("n0")
     assert net.run("status")["well"] is False

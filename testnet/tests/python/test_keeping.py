@@ -30,9 +30,9 @@ def test_a_saved_network_ignores_no_argument(taonet, tmp_path):
     description = {"network": {"authorities": 1}, "subnet": [subnet]}
     file = taonet.up(description).save(tmp_path / "s.taonet")
     for source, options, arguments, says in [
-        (description, [], {"state": file, "runtime": 495}, "saved network's runtime"),
-        (None, [], {"state": file, "runtime": 495}, "saved network's runtime"),
-        (description, ["--state", str(file)], {"runtime": 495}, "saved network's runtime"),
+        (description, [], {"state": file, "runtime": 608}, "saved network's runtime"),
+        (None, [], {"state": file, "runtime": 608}, "saved network's runtime"),
+        (description, ["--state", str(file)], {"runtime": 608}, "saved network's runtime"),
         (description, [f"--state={file}"], {"params": {"kappa": 0.3}}, "parameters of a saved network"),
         (description, [], {"state": file, "overrides": {"network.revision": 1}}, "saved network's revision"),
     ]:
@@ -56,7 +56,7 @@ def test_an_override_of_a_new_network_has_its_effect_or_is_refused(taonet):
             taonet.up(description, overrides={path: value})
     for path, value, arguments in [
         ("subnet.0.tempo", 50, {"params": {"tempo": 30}}),
-        ("runtime", 495, {"runtime": 425}),
+        ("runtime", 608, {"runtime": 425}),
     ]:
         with pytest.raises(TaonetError, match=f"the override {path} has no effect, because"):
             taonet.up(description, overrides={path: value}, **arguments)

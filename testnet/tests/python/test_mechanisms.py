@@ -39,7 +39,7 @@ def net(request, taonet_module):
         "validators": [{"name": "judge", "stake": 10_000, "command": False}],
         "miners": [OWNER, {"name": "good", "command": False}, {"name": "poor", "command": False}],
     }
-    net = getattr(taonet_module, request.param)({"runtime": 495, "subnet": [subnet]})
+    net = getattr(taonet_module, request.param)({"subnet": [subnet]})
     net.epochs(1, 77)
     return net
 
@@ -75,7 +75,7 @@ def scored(function, **params):
     miners = [{"name": name, "command": False} for name in ("good", "poor")]
     params = {"mechanism_count": 2, "max_allowed_uids": 16, **params}
     subnet = {"name": "two", "tempo": 12, "params": params, "validators": validators, "miners": miners}
-    return {"runtime": 495, "subnet": [subnet]}
+    return {"subnet": [subnet]}
 
 
 @pytest.mark.filterwarnings("error")

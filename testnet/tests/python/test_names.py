@@ -64,7 +64,7 @@ def test_a_transfer_to_the_senders_own_coldkey_is_refused(net):
 
 def test_a_name_follows_its_neuron_to_a_new_coldkey(net):
     net.register("sold")
-    net.send("tx", "swap-coldkey", "--old-coldkey", "sold", "--new-coldkey", "//buyer")
+    net.send("wallet", "swap-coldkey", "execute", "//buyer", "-k", "sold")
     before = net.balance("buyer")
     net.send("dev", "fund", "sold", 2)
     assert net.balance("buyer") == net.balance("sold") == pytest.approx(before + 2)

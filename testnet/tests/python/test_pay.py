@@ -31,9 +31,9 @@ def start(request, taonet):
 @pytest.mark.parametrize("seed", range(24))
 def test_sums_of_rows_equal_the_changes_of_balances(taonet, seed):
     dice = random.Random(seed)
-    runtime, owner = dice.choice([425, 495]), dice.choice(["boss", "judge", "nobody"])
+    runtime, owner = dice.choice([425, 495, 608, 608]), dice.choice(["boss", "judge", "nobody"])
     params = {"recycle_withheld": dice.random() < 0.5, "max_allowed_uids": 6, "min_non_immune_uids": 1}
-    params |= {"immunity_period": 1, **({"collateral_lock_share": dice.choice([0, 0.5])} if runtime == 495 else {})}
+    params |= {"immunity_period": 1, **({"collateral_lock_share": dice.choice([0, 0.5])} if runtime != 425 else {})}
     sim = taonet.sim(
         network(dice.randint(5, 30), owner=owner),
         functions={"judge": lambda _: {one.uid: dice.random() for one in sim.metagraph()}},
@@ -108,15 +108,16 @@ def test_burned_pay_is_not_received(start):
     assert net.result("judge").sold == pytest.approx(before.worth, rel=0.001)
 
 
-@pytest.mark.parametrize("runtime", [425, 495])
-def test_a_market_gives_its_share_and_its_neurons_sell(start, runtime):
-    net = start(network(), runtime=runtime, market={"share": "2%", "price": 0.05, "miners_sell": 0.8})
+def test_a_market_gives_its_share_and_its_neurons_sell(start):
+    net = start(network(), market={"share": "2%", "price": 0.05, "miners_sell": 0.8})
     net.set_weights("judge", {"ann": 1})
     net.epochs(3)
     net.blocks(1)
     subnet, ann, judge, boss = net.subnet(), *map(net.result, ["ann", "judge", "boss"])
     assert (subnet.share, subnet.price, subnet.pool_tao) == pytest.approx((0.02, 0.05, 9000), rel=0.001)
-    assert subnet.pool_tao - 9000 + ann.sold + judge.sold == pytest.approx(0.02 * 0.5 * net.height, rel=0.02)
+    # The tax takes 18 % of the pool in a year.
+    tax = 9000 * (1 - 0.82 ** (1 / 2_628_000))
+    assert subnet.pool_tao - 9000 + ann.sold + judge.sold == pytest.approx((0.02 * 0.5 - tax) * net.height, rel=0.02)
     assert ann.alpha == close(0.2 * ann.earned) and ann.sold == pytest.approx(0.8 * ann.earned * 0.05, rel=0.01)
     assert net.balance("ann") - 1000 == close(ann.sold - ann.paid)
     assert judge.sold > 0 == boss.sold and ann.note == ""
@@ -126,11 +127,11 @@ def test_a_market_gives_its_share_and_its_neurons_sell(start, runtime):
 def test_a_refused_sale_stops_no_other(taonet, frozen, other):
     net = taonet.up(network(), market={"price": 0.05})
     net.set_weights("judge", {"ann": 1})
-    net.send("wallet", "swap-coldkey", "announce", "//heir", "-k", f"{frozen}.cold")
+    net.send("guard", "freeze", f"{frozen}.cold", "-k", f"{frozen}.cold")
     net.epochs(1)
     with pytest.raises(TaonetError) as refusal:
         net.blocks(1)
-    assert refusal.value.name == "ColdkeySwapAnnounced"
+    assert refusal.value.name == "ColdkeySwapDisputed"
     net.blocks(2)
     assert len(net.events("StakeRemoved")) == 1 and net.result(other).sold > 0
 
@@ -142,19 +143,17 @@ def test_neurons_sell_while_blocks_come_by_themselves(taonet):
         net.run("wait", "epoch")
 
 
-@pytest.mark.parametrize("runtime", [425, 495])
 @pytest.mark.parametrize("share", [0.0001, 0.0021, 0.01, 0.12, 0.5])
-def test_the_share_holds_for_hundreds_of_epochs(taonet, runtime, share):
-    sim = taonet.sim(network(), runtime=runtime, market={"share": share}, functions={"judge": lambda _: {"ann": 1}})
+def test_the_share_holds_for_hundreds_of_epochs(taonet, share):
+    sim = taonet.sim(network(), market={"share": share}, functions={"judge": lambda _: {"ann": 1}})
     for _ in range(3):
         sim.epochs(100)
         assert sim.subnet().share == pytest.approx(share, rel=0.01)
 
 
-@pytest.mark.parametrize("runtime", [425, 495])
-def test_a_market_counts_the_other_subnets_of_the_file(taonet, runtime):
+def test_a_market_counts_the_other_subnets_of_the_file(taonet):
     rivals = {"subnet.rich": {"tao": 100}, "subnet.poor": {"tao": 4}, "network.preset": "mainnet"}
-    sim = taonet.sim(network(), runtime=runtime, market=True, overrides=rivals)
+    sim = taonet.sim(network(), market=True, overrides=rivals)
     assert sim.subnet().share == pytest.approx(0.0021, rel=0.001)
 
 
@@ -191,7 +190,7 @@ def test_an_impossible_market_is_refused(taonet):
 
 
 def test_commitments_and_collateral(start):
-    net = start(network(), runtime=495, params={"collateral_lock_share": 0.5})
+    net = start(network(), params={"collateral_lock_share": 0.5})
     assert net["ann"].commitment is None
     for data in b"\xff\x00", b"", "--größe".encode():
         net.commit("ann", data)

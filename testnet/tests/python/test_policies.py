@@ -48,10 +48,9 @@ def test_each_policy_has_its_weights_on_the_chain_before_the_epoch(taonet, tempo
 
 
 @pytest.mark.parametrize("tempo", TEMPOS)
-@pytest.mark.parametrize("runtime", [425, 495])
-def test_commit_reveal_hurts_a_copier(taonet, tempo, runtime):
+def test_commit_reveal_hurts_a_copier(taonet, tempo):
     seen, hidden = (
-        run(taonet, tempo, "copier", runtime=runtime, params={"commit_reveal_enabled": on})[0]["other"]
+        run(taonet, tempo, "copier", params={"commit_reveal_enabled": on})[0]["other"]
         for on in (False, True)
     )
     assert seen.validator_trust > 0.99 and hidden.validator_trust < 0.1 and hidden.dividends < seen.dividends / 2

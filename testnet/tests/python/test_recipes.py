@@ -96,9 +96,9 @@ def test_a_crashed_validator_becomes_inactive(taonet: Taonet):
     assert not sim["fragile"].active and sim["fragile"].dividends == 0 and sim["strong"].incentive > 0.5
 
 
-@pytest.mark.parametrize(("runtime", "kept"), [(425, 0.5), (495, 0.08)])
+@pytest.mark.parametrize(("runtime", "kept"), [(495, 0.08), (608, 1)])
 def test_half_of_the_pay_is_burned(taonet: Taonet, runtime, kept):
-    """Weight for the owner's UID is burned. The miners get less alpha, and the subnet gets less TAO."""
+    """Weight for the owner's UID is burned. The miners get less alpha. Before 608, the subnet gets less TAO."""
 
     def burning(miners: list[Miner]) -> dict[str, float]:
         scores = judge(miners)

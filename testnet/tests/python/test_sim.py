@@ -292,7 +292,7 @@ def test_a_command_that_cannot_work_is_refused(taonet):
     assert sim.height == 1
 
 
-@pytest.mark.parametrize("runtime", [425, 495])
+@pytest.mark.parametrize("runtime", [425, 608])
 def test_the_runtime_of_a_file_can_be_changed(taonet, subnet, runtime):
     functions = {"judge": judge, "smart": lambda: 3, "lazy": lambda: 1}
     sim = taonet.sim("subnet.toml", functions=functions, runtime=runtime)
@@ -303,7 +303,7 @@ def test_the_runtime_of_a_file_can_be_changed(taonet, subnet, runtime):
 
 
 def test_a_sim_refuses_a_swap_to_a_coldkey_that_cannot_take_over(taonet):
-    # Newer runtimes merge the two accounts.
+    # Runtime 495 merges the two accounts, and 608 has no announcements.
     sim = taonet.sim({"subnet": [{"name": "s"}]}, runtime=425)
     sim.send("tx", "announce-coldkey-swap", "//fresh", "--key", "//Eve")
     with pytest.raises(TaonetError, match="Eve cannot take over from Dave"):

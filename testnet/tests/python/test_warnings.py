@@ -21,7 +21,7 @@ def network(scores=None, params=None, stake=5000, **of_network):
     miners = [{"name": name, "command": False} for name in "ab"]
     subnet = {"name": "s", "netuid": 5, "tempo": 12, "params": params or {}}
     subnet |= {"validators": [validator], "miners": miners}
-    return {"runtime": 495, "network": {"authorities": 1, "params": of_network}, "subnet": [subnet]}
+    return {"network": {"authorities": 1, "params": of_network}, "subnet": [subnet]}
 
 
 def both(_):

@@ -16,7 +16,6 @@ from taonet import Miner
 
 BURN_UID = 0
 NETWORK = {
-    "runtime": 495,
     "subnet": [{"name": "tournament", "tempo": 10, "owner": "boss", "miners": [{"name": "boss", "uid": BURN_UID}]}],
 }
 IDEAL_WEIGHTS = [1.0, -2.0, 3.0, 0.5, -1.5, 2.5]
