@@ -1,4 +1,5 @@
-// `make test SUITE=lockstep`: runs `lockstep` for many seeds, and checks that it notices planted differences.
+// `make test SUITE=lockstep`: runs `lockstep` for many seeds, checks that it notices planted differences, and
+// checks forks of the real runtime.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -8,6 +9,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { parseArgs } from "node:util";
 import { exitWith } from "./src/exit.js";
+import { checkForks } from "./src/fork/checks.js";
 import { Executor } from "./src/real/executor.js";
 import { asText, totalsAsText } from "./src/report.js";
 import { SUBJECTS } from "./src/subjects/index.js";
@@ -131,16 +133,24 @@ await exitWith(async () => {
       taonet: { type: "string", default: "" },
       seeds: { type: "string", default: "0..20" },
       record: { type: "boolean", default: false },
+      "forks-only": { type: "boolean", default: false },
     },
   });
   const seeds = seedsOf(values.seeds);
   // A wrong file is reported once, and not by every run.
-  Executor.ofFile(values.runtime);
+  const executor = Executor.ofFile(values.runtime);
   /** @type {Runner} */
   const run = (...args) =>
     lockstep("--runtime", values.runtime, "--taonet", values.taonet, ...args, ...extra);
 
-  if (!values.record && !extra.length) await checkPlants(run);
+  if (values["forks-only"]) {
+    await checkForks(executor, values.taonet);
+    return 0;
+  }
+  if (!values.record && !extra.length) {
+    await checkForks(executor, values.taonet);
+    await checkPlants(run);
+  }
   const summaries = await (values.record ? record(run) : compare(seeds, (seed) => run("--seed", seed)));
   console.log(totalsAsText(summaries));
   return summaries.some(({ differing }) => differing) ? 1 : 0;
