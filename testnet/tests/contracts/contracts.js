@@ -419,7 +419,7 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
   });
 
   // These replace the network, so they come last. Each transaction makes one block.
-  for (const runtime of ['495', '425']) describe(`dividends under runtime ${runtime}`, () => {
+  for (const runtime of ['608', '425']) describe(`dividends under runtime ${runtime}`, () => {
     let nearEpoch;
 
     before(async () => {
@@ -498,7 +498,7 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
           await vault.previewWithdraw(amount) - await vault.withdraw.staticCall(amount, alice, alice),
         ];
         // A withdrawal also gets the dividends that no view shows yet.
-        const areAllVisible = runtime === '495' && offset === 8;
+        const areAllVisible = runtime === '608' && offset === 8;
         assert(gaps.every(gap => gap >= 0n && (!areAllVisible || gap < 2000n * RAO)), `${offset}: ${gaps}`);
       }
       await mined(vault.withdraw(await vault.maxWithdraw(alice), alice, alice));

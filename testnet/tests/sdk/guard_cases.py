@@ -39,7 +39,7 @@ OTHER = "ws://other.example:9000"
 REFUSED = r'refused a connection to the chain at other.example.*bt.Subtensor\("local"\).*TAONET_OTHER_CHAINS=1'
 REAL = Path.home() / ".bittensor/wallets"
 NETWORK = {
-    "runtime": 425 if SDK == 9 else 495,
+    "runtime": 425 if SDK == 9 else 608,
     "network": {"authorities": 1},
     "subnet": [{"name": "guarded", "miners": [{"name": "ann", "command": False}]}],
 }

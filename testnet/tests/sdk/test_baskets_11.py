@@ -1,4 +1,4 @@
-"""Baskets, moves of stake and dissolutions of runtime 495, with SDK 11 and its btcli."""
+"""Baskets, moves of stake and dissolutions, with SDK 11 and its btcli."""
 
 import json
 from types import SimpleNamespace
@@ -14,7 +14,7 @@ ADDRESS = KEY.ss58_address
 
 @pytest.fixture(scope="module")
 def network(start):
-    network = start("--bare", "--nodes", "1", "--blocks", "instant", "--runtime", "495")
+    network = start("--bare", "--nodes", "1", "--blocks", "instant")
     network.taonet(f"dev fund {ADDRESS} 50000")
     network.val, network.other = (network.taonet(f"wallet balance //val-{name}")["account"] for name in "bc")
     return network
@@ -96,7 +96,7 @@ def test_stake_moves_between_subnets(client, network):
     assert stake(client, network.val, 1, heir) == pytest.approx(moved, rel=0.01)
 
 
-@pytest.mark.parametrize(("runtime", "phases"), [("425", []), ("495", ["Finalization"])])
+@pytest.mark.parametrize(("runtime", "phases"), [("425", []), ("608", ["Finalization"])])
 def test_the_end_of_a_dissolution_has_its_event(start, runtime, phases):
     network = start("--bare", "--nodes", "1", "--blocks", "instant", "--runtime", runtime)
     network.taonet("tx dissolve-network -u 1")

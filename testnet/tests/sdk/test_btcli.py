@@ -16,7 +16,9 @@ def test_a_subnet_from_its_creation_to_a_stake(localnet):
     assert owner["coldkey"] != bob["coldkey"] and bob["stake"] > 0
 
 
-def test_a_coldkey_swap_passes_the_mev_shield(localnet, tmp_path):
+def test_a_coldkey_swap_passes_the_mev_shield(start, tmp_path):
+    # This release of btcli knows only announced swaps.
+    localnet = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant", "--runtime", "495")
     eve, new = "5HGjWAeFDfFCWPsjFQdVV2Msvz2XtMktvgocEZcCj68kUMaw", "5GNJqTPyNqANBkUVMN1LPPrxXnFouWXoe2wNSmmEoLctxiZY"
     wallet = ["--wallet-name", "Eve", "--wallet-path", str(tmp_path)]
     localnet.run("btcli", "wallet", "create", "--uri", "Eve", "--no-use-password", *wallet)

@@ -12,7 +12,7 @@ SUBTENSOR_MODULE, ADMIN_UTILS = 7, 19
 @pytest.fixture(scope="module")
 def client(start):
     """Bob owns subnet 2, and his hotkey has no TAO."""
-    network = start("--preset", "localnet", "--runtime", "495", "--nodes", "1", "--blocks", "instant")
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
     with bt.Subtensor(network.url) as client:
         sudo(client, bt.calls.AdminUtils.sudo_set_admin_freeze_window(window=0))
         client.execute(bt.RegisterSubnet(), BOB).raise_for_failure()

@@ -43,7 +43,7 @@ def describe(dice, commit_reveal):
         "validators": [{"name": name, "stake": dice.randint(2000, 9000), "command": False} for name in VALIDATORS],
         "miners": [{"name": name, "command": False} for name in MINERS],
     }
-    return {"runtime": 495, "network": {"authorities": 1}, "subnet": [subnet]}
+    return {"network": {"authorities": 1}, "subnet": [subnet]}
 
 
 def state(net):

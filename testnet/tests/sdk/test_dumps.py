@@ -17,7 +17,7 @@ burn_increase_mult = 1.5
 transfers_enabled = false
 yuma_version = 2
 """
-RUNTIMES = list(PINNED.values()) or [425, 495]
+RUNTIMES = list(PINNED.values()) or [425, 608]
 READ = """
 import pprint, sys, bittensor
 if bittensor.__version__.startswith("11."):

@@ -32,7 +32,7 @@ def left_out():
 
 
 def test_every_function_of_the_sdk_is_served_or_left_out_with_a_reason(start):
-    node = EvmRpc(start("--bare", "--nodes", "1", "--blocks", "manual", "--runtime", "608").url.replace("ws", "http"))
+    node = EvmRpc(start("--bare", "--nodes", "1", "--blocks", "manual").url.replace("ws", "http"))
     patterns, used, silent, served = left_out(), set(), [], 0
     for precompile in PRECOMPILES.values():
         for function in precompile.functions():

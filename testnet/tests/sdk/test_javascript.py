@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 SCRIPTS = ["polkadot-js.mjs", "polkadot-api.mjs", "polkadot-api-1.mjs", "subsquid.mjs", "ethers.mjs"]
-RUNS = [*((script, "latest") for script in SCRIPTS), ("polkadot-js.mjs", "608")]
+RUNS = [*((script, "latest") for script in SCRIPTS), ("polkadot-js.mjs", "495")]
 
 
 @pytest.mark.parametrize(("script", "runtime"), RUNS)

@@ -93,7 +93,7 @@ def test_words_without_a_meaning_get_a_note(run, port, tmp_path, words, ignored,
     assert json.loads((tmp_path / "localnet/network.json").read_text())["slot_ms"] == slot_ms
 
 
-@pytest.mark.parametrize(("runtime", "is_named"), [("425", False), ("495", True)])
+@pytest.mark.parametrize(("runtime", "is_named"), [("425", False), ("608", True)])
 def test_the_start_names_the_runtime_for_old_sdks(run, tmp_path, runtime, is_named):
     with (tmp_path / "log").open("w") as log, run("--runtime", runtime, log=log):
         pass

@@ -1,4 +1,4 @@
-"""What owners and miners do with SDK 11 under runtime 495: Null consensus, collateral and proof of work."""
+"""What owners and miners do with SDK 11: Null consensus, collateral and proof of work."""
 
 import bittensor as bt
 import pytest
@@ -9,7 +9,7 @@ ADMIN, SUBTENSOR = bt.calls.AdminUtils, bt.calls.SubtensorModule
 
 @pytest.fixture(scope="module")
 def network(start):
-    return start("--preset", "localnet", "--runtime", "495", "--nodes", "1", "--blocks", "instant")
+    return start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
 
 
 @pytest.fixture(scope="module")

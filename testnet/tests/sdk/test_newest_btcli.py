@@ -4,7 +4,7 @@ ALICE_SEED = "0xe5be9a5092b81bca64be81d212e7f2f9eba183bb7a90954f7b76361f6edb5c0a
 
 
 def test_a_miner_registers_and_stakes(start):
-    network = start("--preset", "localnet", "--runtime", "495", "--nodes", "1", "--blocks", "instant")
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
 
     def btcli(words):
         network.run("btcli", *words.split(), "--network", network.url)

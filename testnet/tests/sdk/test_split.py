@@ -1,4 +1,4 @@
-"""The owner's split and the emission gate of runtime 495, through release 11 of the SDK.
+"""The owner's split and the emission gate, through release 11 of the SDK.
 
 The release that installs has no intent for a split, so the tests compose the calls by their names.
 """
@@ -28,7 +28,7 @@ def change(netuid, uids, values):
 
 @pytest.fixture(scope="module")
 def network(start):
-    return start("--preset", "localnet", "--runtime", "495", "--nodes", "1", "--blocks", "instant")
+    return start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
 
 
 @pytest.fixture(scope="module")
@@ -88,7 +88,7 @@ def test_governance_moves_the_bar(client, netuid, network):
 
 
 def test_each_network_names_its_runtime(client, start):
-    assert client.query(("Taonet", "Runtime")) == 495
+    assert client.query(("Taonet", "Runtime")) == 608
     network = start("--preset", "localnet", "--runtime", "425", "--nodes", "1", "--blocks", "instant")
     with bt.Subtensor(network.url) as older:
         assert older.query(("Taonet", "Runtime")) == 425

@@ -22,7 +22,7 @@ def test_generated_code_reads_a_balance(start):
 
 
 def test_the_manual_tests_a_subnet_with_generated_code(start, tmp_path):
-    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant", "--runtime", "608")
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
     before = network.taonet("wallet balance sdk://Charlie")["balance"]
     crate = shutil.copytree(Path(__file__).with_name("subxt"), tmp_path / "subxt", copy_function=shutil.copy)
     environment = network.environment | {"CARGO_TARGET_DIR": os.environ["SUBXT_TARGET_DIR"]}

@@ -243,9 +243,9 @@ if CLIENT in (10, 11):
         sealed, block = library.get_encrypted_commit_v2(*arguments)
         assert (len(sealed), block) == (len(real(*arguments)[0]), 203)
 
-    def test_weights_count_on_the_demo_under_runtime_608() -> None:
+    def test_weights_count_on_the_demo() -> None:
         with Taonet() as taonet:
-            net = taonet.up(None, "--preset", "demo", "--bare", "--nodes", "4", runtime=608, blocks="instant")
+            net = taonet.up(None, "--preset", "demo", "--bare", "--nodes", "4", blocks="instant")
             for command in [*JOIN_AS_VALIDATOR, "dev warp --epochs 1 -u 1"]:
                 net.run(*command.split())
 

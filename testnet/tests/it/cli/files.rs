@@ -140,7 +140,7 @@ fn exhaustive_a_count_above_its_limit_is_refused() {
 fn what_people_need_is_below_the_limits() {
     let home = Home::new();
     let programs = "[[subnet]]\nname = \"a\"\nminers = [{ name = \"m\", count = 250, command = \"true\" }]\n";
-    let null = "runtime = 495\nnetwork.authorities = 64\n[[subnet]]\nname = \"a\"\n\
+    let null = "network.authorities = 64\n[[subnet]]\nname = \"a\"\n\
                 params = { epoch_consensus = \"null\", max_allowed_uids = 2500 }\n\
                 miners = [{ name = \"m\", count = 2500 }]\n";
     for network in [programs, null] {

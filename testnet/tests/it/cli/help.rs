@@ -114,7 +114,7 @@ fn a_suggestion_is_near_in_spelling_or_in_meaning_or_absent() {
 fn a_term_has_its_other_names_and_the_default_of_new_networks() {
     let home = Home::new();
     for (term, says) in
-        [("snapshot", "taonet dev checkpoints"), ("snapshot", "behind"), ("runtime", "Default: 495.")]
+        [("snapshot", "taonet dev checkpoints"), ("snapshot", "behind"), ("runtime", "Default: 608.")]
     {
         let said = said(&explain(&home, term));
         assert!(said.contains(says), "{term}: {said}");

@@ -64,8 +64,8 @@ fn the_first_runtime_can_still_be_chosen() {
 #[test]
 fn an_owner_sets_a_split_and_explain_shows_it() {
     let home = Home::new();
-    assert_eq!(number(&json(&home, QUIET), "runtime"), 495);
-    assert_says(&printed(&home, "status"), "runtime 495");
+    assert_eq!(number(&json(&home, QUIET), "runtime"), 608);
+    assert_says(&printed(&home, "status"), "runtime 608");
     json(&home, "subnets set-split 1 --burn 10% --owner 10% -k //Alice");
     json(&home, "weights set -k //val-a -u 1 --uids 3,4 --weights 1,3");
     json(&home, "weights set -k //val-b -u 1 --uids 3,4 --weights 1,3");
@@ -87,7 +87,7 @@ fn a_new_scenario_names_the_newest_runtime_and_holds() {
     let run =
         |line: &str| Command::new(TAONET).args(words(line)).current_dir(&folder).output().expect("it runs");
     assert!(run("scenario new mine").status.success());
-    assert_says(&fs::read_to_string(folder.path().join("mine.toml")).expect("the file"), "\nruntime = 495\n");
+    assert_says(&fs::read_to_string(folder.path().join("mine.toml")).expect("the file"), "\nruntime = 608\n");
     let root = |line: &str| {
         let reports: Value = serde_json::from_slice(&run(line).stdout).expect("JSON");
         assert_eq!(reports[0]["held"], true, "{reports}");

@@ -11,7 +11,7 @@ use taonet_simulator::harness::{MinerSpec, NetworkSpec, Sim, SubnetSpec, Validat
 #[test]
 fn every_way_to_move_stake_blames_collateral() {
     let home = Home::new();
-    run(&home, "up -d --bare --no-sync --nodes 1 --blocks instant --runtime 495");
+    run(&home, "up -d --bare --no-sync --nodes 1 --blocks instant");
     run(&home, "subnets register -u 1 -k //Eve -H //hk -y");
     run(&home, "collateral add -u 1 -k //Eve -H //hk --amount 10 -y");
 

@@ -94,7 +94,7 @@ fn the_demo_has_the_defaults_accounts_but_no_validator_that_pays() {
     let demo = start("--preset demo");
     let default = start("--no-sync");
 
-    assert_eq!([&demo["runtime"], &default["runtime"]], [495, 495]);
+    assert_eq!([&demo["runtime"], &default["runtime"]], [608, 608]);
     assert_eq!(demo["network"]["preset"], "demo");
     assert_eq!(demo["network"]["accounts"], default["network"]["accounts"]);
     assert_eq!(demo["ethereum"]["accounts"], default["ethereum"]["accounts"]);

@@ -70,7 +70,7 @@ fn a_name_creates_a_network_or_resumes_it_and_no_option_is_ignored() {
     for (option, says) in [
         ("--nodes 8", "with --nodes 1;"),
         ("--consensus stake", "with --consensus authority"),
-        ("--runtime 425", "with --runtime 495"),
+        ("--runtime 425", "with --runtime 608"),
         ("--preset localnet", "with --preset dev"),
         ("--subnets see", "with --subnets tour"),
         ("--archive", "--archive applies only to a new network"),

@@ -95,7 +95,7 @@ fn a_file_can_name_every_preset() {
     }
 
     let runtime = |text: &str| read_setup(text).expect(text).runtime().number;
-    assert_eq!(runtime("network.preset = 'demo'"), 495);
+    assert_eq!(runtime("network.preset = 'demo'"), 608);
     assert_eq!(runtime("runtime = 425\nnetwork.preset = 'demo'"), 425);
 }
 

@@ -102,7 +102,7 @@ fn delayed_scores_follow_the_hotkey(backend: Backend) -> Result<()> {
 
 fn the_first_commitment_earns(backend: Backend) -> Result<()> {
     let network = network("rulers")
-        .runtime(495)
+        .runtime(608)
         .param("commit_reveal_enabled", true)
         .miner("ben", "long")
         .miner("ann", "best")

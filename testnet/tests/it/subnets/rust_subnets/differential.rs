@@ -128,7 +128,7 @@ fn subnet() -> Subnet {
 
 fn network(seed: u64) -> Result<Builder> {
     let random = &mut Random::new(seed);
-    let runtime = pick(random, &[425, 495]);
+    let runtime = pick(random, &[425, 495, 608]);
     let netuid = random.between(3, 90);
     let tempo = random.between(7, 13);
     let owner = pick(random, &["owner", "m1", "firm"]);

@@ -68,7 +68,7 @@ fn subnet(strict_from: fn() -> u64) -> Subnet {
 }
 
 fn in_a_test(backend: Backend) -> Result<Incentives> {
-    let mut network = network("storage").runtime(495).authorities(1).param("commit_reveal_enabled", true);
+    let mut network = network("storage").authorities(1).param("commit_reveal_enabled", true);
     for (name, method) in MINERS {
         network = network.miner(name, method);
     }
@@ -126,7 +126,7 @@ fn network_file(program: &Path) -> String {
     });
 
     format!(
-        "share = ['.']\nruntime = 495\nnetwork.authorities = 1\n\
+        "share = ['.']\nnetwork.authorities = 1\n\
          [[subnet]]\nname = 'storage'\ntempo = {TEMPO}\ntimeout_ms = 60000\nparams.commit_reveal_enabled = true\n\
          validators = [{{ name = 'judge', stake = 5000, {} }}]\nminers = [{}]",
         command("validator"),
