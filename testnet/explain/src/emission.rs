@@ -14,14 +14,15 @@
 //! Start at `emission`. Its input is a `BlockTrace`, which has the `StepEvent`s that the chain reported while
 //! `trace.rs` executed the block again. `add` copies their numbers, and `check` verifies the sums of rules 1 and 2.
 
+pub mod change;
 mod effects;
 mod halvings;
 
-pub use effects::{GateEffect, Gated, NewerRules, SplitEffect, Waiting};
+pub use effects::{GateEffect, Gated, NewerRules, SplitEffect, Tax, Waiting};
 pub(crate) use halvings::alpha_per_block;
 pub use halvings::{AlphaHalving, alpha_halvings, halved_note};
 
-use super::{BlockTrace, ExplainError, Names, long_decimal, short, trace::adds_up, wide_decimal};
+use super::{BlockTrace, ExplainError, Names, long_decimal, ratio, short, trace::adds_up, wide_decimal};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -30,6 +31,7 @@ use taonet_chain::{
         claims::pay::Claimed,
         epochs, identities,
         issuance::{self, issuance},
+        maturity, subnets,
     },
     params::rules::{Removal, Share},
     query,
@@ -148,9 +150,10 @@ pub struct SubnetEmission {
     pub price_share: f64,
     /// The fraction of the miners' incentive that the last epoch withheld from the owner's own miners.
     pub miner_burned: f64,
-    /// The fraction of the moving price that does not count, because the pool is shallow or its TAO is new.
-    pub discount: f64,
-    /// The subnet's share of the TAO, after the discount, any reduction for withheld incentive, and the emission gate.
+    /// How much of the moving price counts for the share.
+    #[serde(flatten)]
+    pub pool: PoolFactors,
+    /// The subnet's share of the TAO, after the pool's factors, any reduction for withheld incentive, and the emission gate.
     pub share: f64,
     /// Whether governance allows the subnet to get TAO.
     pub enabled: bool,
@@ -178,6 +181,30 @@ pub struct SubnetEmission {
     pub set_aside: SetAside,
 }
 
+/// The two factors with which a subnet's moving price counts for its share. Each is `None` if it is switched off.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
+pub struct PoolFactors {
+    /// `T / (T + K)`, where `T` is the pool's TAO, and `K` the parameter `flow_price_liquidity_k`.
+    pub depth: Option<f64>,
+    /// The fraction of `T` that counts although some of it is new.
+    pub mature: Option<f64>,
+}
+
+impl PoolFactors {
+    /// Divides the discount of a candidate into its factors. `state` is the state before the block.
+    fn of(state: &dyn StateRead, netuid: u16, candidate: &Candidate) -> PoolFactors {
+        let settings = maturity::discounting(state);
+        let tao = subnets::state_of(state, netuid).unwrap_or_default().pool.tao;
+        let depth = (!settings.half_depth.is_zero())
+            .then(|| ratio(tao.units(), tao.saturating_add(settings.half_depth).units()));
+
+        // The depth of an empty pool is 0, which leaves nothing to divide.
+        let counted = 1.0 - long_decimal(candidate.discount);
+        let mature = if depth == Some(0.0) { 0.0 } else { counted / depth.unwrap_or(1.0) };
+        PoolFactors { depth, mature: (settings.lambda != U64F64::ZERO).then_some(mature) }
+    }
+}
+
 impl SubnetEmission {
     /// The part of `alpha_out` that the owner's split burns or recycles.
     pub(super) const fn removed_by_split(&self) -> u64 {
@@ -203,7 +230,7 @@ pub struct SetAside {
     pub dust: u64,
 }
 
-/// Explains the emission of a block. The names of subnets come from `state`.
+/// Explains the emission of a block. `state` is the state before it.
 ///
 /// # Errors
 /// The parts do not add up.
@@ -248,7 +275,8 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, E
     let plain =
         Vec::from_iter(candidates.iter().map(|subnet| Candidate { discount: U64F64::ZERO, ..*subnet }));
     let all_shares = shares(share_rule, &candidates).into_iter().zip(price_shares(&plain));
-    for (subnet, (share, price_share)) in subnets.values_mut().zip(all_shares) {
+    for ((subnet, candidate), (share, price_share)) in subnets.values_mut().zip(&candidates).zip(all_shares) {
+        subnet.pool = PoolFactors::of(state, subnet.netuid, candidate);
         subnet.share = long_decimal(share);
         subnet.price_share = long_decimal(price_share);
         subnet.name = identities::subnet_name(state, subnet.netuid);
@@ -280,11 +308,13 @@ pub(super) fn moving_prices(trace: &BlockTrace) -> (f64, bool) {
 /// The next halving.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Halving {
-    /// All TAO that exists, in rao.
+    /// All TAO that has been issued, in rao.
     pub issuance: u64,
+    /// The part of `issuance` that has been burned.
+    pub burned: u64,
     /// The issuance at which the halving happens.
     pub threshold: u64,
-    /// The number of blocks until the halving, if no TAO is destroyed.
+    /// The number of blocks until the halving, if no TAO is recycled.
     pub blocks: u64,
     /// The emission of the next block.
     pub now: Emission,
@@ -312,7 +342,8 @@ pub fn halving(state: &dyn StateRead, height: u64) -> Result<Halving, ExplainErr
     // threshold.
     let (threshold, after) = step(query::at_next_halving(state))?;
     let blocks = threshold.saturating_sub(issuance).div_ceil(now.minted.max(1));
-    Ok(Halving { issuance, threshold, blocks, now, after })
+    let burned = issuance::removed(state).burned.units();
+    Ok(Halving { issuance, burned, threshold, blocks, now, after })
 }
 
 /// Records one event of the block step in `emission` and `subnets`.
@@ -330,7 +361,6 @@ fn add(
             subnet.moving_price = price_of(candidate.moving_price);
             subnet.price = long_decimal(input.price);
             subnet.miner_burned = wide_decimal(candidate.miner_burned);
-            subnet.discount = long_decimal(candidate.discount);
             subnet.enabled = candidate.emission_enabled;
             subnet.offered = wide_decimal(input.emission);
             subnet.root_proportion = wide_decimal(input.root_proportion);

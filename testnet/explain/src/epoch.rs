@@ -122,6 +122,11 @@ impl Epoch {
         self.paid_for(None, &[paid_as::ROOT_RECYCLED])
     }
 
+    /// Any other alpha that was recycled, because nobody has earned it.
+    pub(super) fn unearned_recycled(&self) -> u64 {
+        self.paid_for(None, &[paid_as::RECYCLED])
+    }
+
     fn paid_for(&self, uid: Option<usize>, reasons: &[&str]) -> u64 {
         let own = self.payments.iter().filter(|paid| paid.uid == uid && reasons.contains(&paid.reason));
         own.map(|paid| paid.amount).sum()
@@ -302,7 +307,7 @@ pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
     Some(reason)
 }
 
-/// The dividends of a child key. They are parts of [`Neuron::validated`], and can differ from the payments.
+/// The dividends of a child key. They are parts of [`EarnedBy::before_sharing`], and only serve as proportions.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ChildDividends {
     /// The child key's UID.

@@ -36,7 +36,7 @@ const AS_JSON: &str = "--json ";
 const CONFIRMED: &str = "--yes ";
 
 /// The patterns of the allowed commands that change nothing.
-const READS: [&str; 18] = [
+const READS: [&str; 19] = [
     "explain epoch --netuid _ --block _",
     "explain neuron _ --netuid _ --block _",
     "explain weight _ _ --netuid _ --block _",
@@ -46,6 +46,7 @@ const READS: [&str; 18] = [
     "explain transaction _",
     "explain scores --netuid _",
     "explain emission --block _",
+    "explain emission --netuid _",
     "explain price --netuid _",
     "explain price --netuid _ --buy _",
     "query block _",

@@ -1,7 +1,8 @@
-//! What the rules of runtime 495 did to the emission of a block (emission.md sections 4.2, 5.2 and 6).
+//! What the rules of runtimes 495 and 608 did to the emission of a block (emission.md sections 4.2, 5.2 and 6).
 //!
 //! The *emission gate* shifts TAO from subnets with a small share to those with a large one. A subnet's *split* divides
 //! its new alpha among its participants. A *reservoir* holds liquidity that has not entered the subnet's pool yet.
+//! The *tax* takes TAO and alpha out of every pool.
 
 use crate::{BlockTrace, long_decimal, ratio, wide_decimal};
 use serde::Serialize;
@@ -15,7 +16,7 @@ use taonet_subnets::{
     fixed::{U64F64, U96F32},
 };
 
-/// The work of the gate, the splits and the reservoirs in a block. It is empty under runtime 425.
+/// The work of the gate, the splits, the reservoirs and the tax in a block. It is empty under runtime 425.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct NewerRules {
@@ -25,6 +26,20 @@ pub struct NewerRules {
     pub splits: Vec<SplitEffect>,
     /// The reservoirs that changed.
     pub reservoirs: Vec<Waiting>,
+    /// What each pool paid, if the tax is on.
+    pub taxes: Vec<Tax>,
+}
+
+/// The tax that a pool paid in a block.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Tax {
+    /// The subnet.
+    pub netuid: u16,
+    /// The rao, which were destroyed.
+    pub tao: u64,
+    /// The alpha, which was recycled.
+    pub alpha: u64,
 }
 
 /// The emission gate in a block.
@@ -121,6 +136,9 @@ impl NewerRules {
                         burned,
                         recycled,
                     });
+                }
+                StepEvent::Taxed { netuid, tao, alpha } => {
+                    rules.taxes.push(Tax { netuid, tao: tao.units(), alpha: alpha.units() });
                 }
                 StepEvent::Waits { netuid, reservoir } => {
                     rules.reservoirs.push(Waiting {

@@ -190,8 +190,10 @@ impl<'t> Inputs<'t> {
 impl<'t> Run<'t> {
     /// What a neuron earns in this run, as a miner and as a validator.
     fn earnings(&self, uid: usize) -> [i128; 2] {
-        let total = self.rules.on(&self.ran).combined(None).total;
-        [total.server_emission, total.validator_emission].map(|all| all.get(uid).copied().unwrap_or(0).into())
+        let replay = self.rules.on(&self.ran);
+        let total = replay.combined(None).total;
+        let validated = replay.validated(&total);
+        [total.server_emission, validated].map(|all| all.get(uid).copied().unwrap_or(0).into())
     }
 
     /// Replaces one group of inputs by that of `earlier`, which has the same UIDs. The last group, the parameters,

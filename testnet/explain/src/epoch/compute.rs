@@ -50,7 +50,7 @@ pub fn epoch(
 
     // Run the epoch again, and check that the result is what the chain paid.
     let replay = Replay::new(ran, trace, before);
-    let Combined { parts: mechanisms, incentive, .. } = check_payments(ran, replay.combined(None))?;
+    let Combined { parts: mechanisms, incentive, total } = check_payments(ran, replay.combined(None))?;
 
     // Run the chosen mechanism once more, and record its intermediate results.
     let mut steps = Steps::default();
@@ -101,6 +101,9 @@ pub fn epoch(
     add_unpaid(&mut epoch, pays_half)?;
 
     // Complete the neurons.
+    for (neuron, validated) in epoch.neurons.iter_mut().zip(replay.validated(&total)) {
+        neuron.validated = validated;
+    }
     for mechanism in 0..epoch.mechanisms.len() {
         let mined = replay.combined(Some(mechanism)).total.server_emission;
         for (neuron, mined) in epoch.neurons.iter_mut().zip(mined) {
@@ -252,7 +255,6 @@ fn neurons(ran: &EpochRun, ballots: &[Ballot], output: &Output, steps: &Steps, n
             incentive: steps.of(Step::Incentive, uid),
             dividends: steps.of(Step::Dividends, uid),
             mined: earned.map_or(0, |earned| earned.incentive.units()),
-            validated: earned.map_or(0, |earned| earned.dividend),
             registered_at: neuron.registered_at,
             ..Neuron::default()
         }

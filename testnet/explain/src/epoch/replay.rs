@@ -95,6 +95,21 @@ impl<'a> Replay<'a> {
         mechanisms::funded_epochs(ballots.len(), split.as_deref(), *emission, miners, run)
     }
 
+    /// The alpha that each UID has earned as a validator, given the `total` of all mechanisms.
+    pub(super) fn validated(&self, total: &Output) -> Vec<u64> {
+        let dividends = &total.validator_emission;
+        if self.is_null || self.budgets.is_none() || self.rounding != Rounding::MinersExact {
+            return dividends.clone();
+        }
+
+        // These dividends ignore the owner's split. They are the proportions in which validators share what miners
+        // leave.
+        let left = self.ran.emission.saturating_sub(total.server_emission.iter().sum());
+        let all: u128 = dividends.iter().copied().map(u128::from).sum();
+        let part = |dividend: &u64| u128::from(*dividend) * u128::from(left) / all.max(1);
+        dividends.iter().map(|dividend| u64::try_from(part(dividend)).unwrap_or(left)).collect()
+    }
+
     /// Runs the Yuma epoch of one mechanism.
     pub(super) fn yuma(&self, mechanism: usize, emission: u64, trace: &mut dyn Trace) -> Output {
         let EpochRun { subnet, ballots, block, .. } = self.ran;

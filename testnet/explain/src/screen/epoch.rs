@@ -327,13 +327,14 @@ fn bonds(page: &mut Page, epoch: &Epoch) {
 fn paid(page: &mut Page, epoch: &Epoch) {
     let tokens = page.amounts();
     let sums = epoch.sums;
-    // `sums.withheld` includes root's recycled part, which gets a line of its own.
+    // `sums.withheld` includes what was recycled because nobody earned it, which gets lines of its own.
     let recycled = epoch.root_recycled();
+    let unearned = epoch.unearned_recycled();
     let withheld = "withheld from the owner's own miners";
     let parts = [
         ("owner", sums.owner),
         ("miners", sums.miners),
-        (withheld, sums.withheld.saturating_sub(recycled)),
+        (withheld, sums.withheld.saturating_sub(recycled + unearned)),
         ("validators' takes", sums.takes),
         ("stakers", sums.stakers),
         ("root", sums.root),
@@ -360,6 +361,9 @@ fn paid(page: &mut Page, epoch: &Epoch) {
             "← root's {} α was recycled: no hotkey with a UID on root earned root dividends",
             tokens(recycled)
         );
+    }
+    if unearned > 0 && (page.formulas || amount(unearned) != amount(0)) {
+        step!(page, "", "← {} α was recycled: nobody earned it, or ck_burn took it", tokens(unearned));
     }
     for unearned in &epoch.unearned {
         step!(page, "", "nobody got {} α: {}", tokens(unearned.amount), unearned.because);

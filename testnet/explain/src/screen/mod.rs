@@ -29,6 +29,7 @@ mod causes;
 mod change;
 mod collateral;
 mod drift;
+mod emission_change;
 mod emission_effects;
 mod epoch;
 mod part;
@@ -39,6 +40,7 @@ pub use causes::{told, told_of_epoch, with_causes};
 pub use change::change;
 pub use collateral::collateral;
 pub use drift::drift;
+pub use emission_change::emission_change;
 pub use epoch::{MORE_WITH_FLAGS, epoch, neuron, new_bond};
 pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
 pub use risks::{alpha_halvings, halving, removal, stake};
@@ -160,7 +162,11 @@ impl Page {
             let kind = if index == 0 { ColumnKind::Text } else { ColumnKind::Number };
             columns.push(Column::new(kind, title, rows.iter().map(|row| row[index].clone()).collect()));
         }
+        self.columns(indent, columns, drop_first);
+    }
 
+    /// Adds a table that has these columns.
+    fn columns(&mut self, indent: usize, columns: Vec<Column>, drop_first: &[&str]) {
         let drop_first = drop_first.iter().map(ToString::to_string).collect();
         let table = Table { columns, indent, gap: 2, may_cut: false, drop_first };
         self.text += &table.render(layout::terminal_width());
@@ -195,7 +201,7 @@ pub fn errors(errors: &[Explained]) -> String {
     page.finish().trim_end().to_owned()
 }
 
-/// The text about the emission of a block, with the gate, the splits and the reservoirs.
+/// The text about the emission of a block, with the gate, the splits, the reservoirs and the tax.
 pub fn emission(emission: &Emission, rules: &NewerRules, formulas: bool) -> String {
     let mut page = Page::new(formulas);
     let tokens = page.amounts();
@@ -212,6 +218,10 @@ pub fn emission(emission: &Emission, rules: &NewerRules, formulas: bool) -> Stri
         let removal = emission.removal();
         step!(page, "", "{} τ {removal}: the remainder that went to no subnet", tokens(emission.destroyed));
     }
+    if !rules.taxes.is_empty() {
+        let taxed = tokens(rules.taxes.iter().map(|tax| tax.tao).sum());
+        step!(page, " tax", "{taxed} τ was taken from all pools, and {}", emission.removal());
+    }
 
     let verdict = match (emission.root_sells, emission.subnets.iter().any(|subnet| subnet.set_aside.root > 0))
     {
@@ -226,38 +236,10 @@ pub fn emission(emission: &Emission, rules: &NewerRules, formulas: bool) -> Stri
     page.line("");
     let gated = if rules.gate.is_some() { ", and then adjusted by the gate" } else { "" };
     page.line(&format!("1 Shares of the TAO: by {}{gated}", emission.share_rule));
-    let share_rule = emission.share();
-    if share_rule == Some(Share::PriceAndMiners) {
-        page.formula("share = moving price × (1 − withheld), normalized; TAO = share × minted");
-    }
-
-    // Under the rule `price`, withheld incentive has no effect, but the pool's discount can have one.
-    let is_discounted = share_rule == Some(Share::Price);
-    let reduction = if is_discounted { "DISCOUNT" } else { "WITHHELD" };
-    if is_discounted {
-        page.formula("share = moving price × (1 − discount for a shallow pool or new TAO), normalized");
-    }
-
-    let row = |subnet: &SubnetEmission| {
-        [
-            title(subnet),
-            page.prices()(subnet.moving_price),
-            percent(subnet.price_share),
-            percent(if is_discounted { subnet.discount } else { subnet.miner_burned }),
-            percent(subnet.share),
-            if subnet.enabled { tokens(subnet.offered.round() as u64) } else { "switched off".into() },
-        ]
-    };
-    let rows: Vec<_> = emission.subnets.iter().map(row).collect();
-    page.table_dropping(
-        2,
-        ["SUBNET", "MOVING PRICE(τ)", "OF ALL", reduction, "SHARE", "GETS(τ)"],
-        &rows,
-        &["OF ALL", reduction],
-    );
+    shares_of_tao(&mut page, emission);
 
     // Point out where the moving price keeps a subnet's share down.
-    let follows_price = matches!(share_rule, Some(Share::PriceAndMiners | Share::Price));
+    let follows_price = matches!(emission.share(), Some(Share::PriceAndMiners | Share::Price));
     let lags =
         |subnet: &&SubnetEmission| subnet.moving_price < subnet.price.min(1.0) / 2.0 && subnet.share < 1.0;
     let lagging: Vec<String> =
@@ -288,6 +270,58 @@ pub fn emission(emission: &Emission, rules: &NewerRules, formulas: bool) -> Stri
         ));
     }
     page.finish()
+}
+
+/// Adds the table of each subnet's share. It has a column for each factor that is switched on.
+fn shares_of_tao(page: &mut Page, emission: &Emission) {
+    let tokens = page.amounts();
+    let prices = page.prices();
+    let column = |title: &str, cell: &dyn Fn(&SubnetEmission) -> String| {
+        Column::new(ColumnKind::Number, title, emission.subnets.iter().map(cell).collect())
+    };
+    let mut columns = vec![
+        Column::new(ColumnKind::Text, "SUBNET", emission.subnets.iter().map(title).collect()),
+        column("MOVING PRICE(τ)", &|subnet| prices(subnet.moving_price)),
+        column("OF ALL", &|subnet| percent(subnet.price_share)),
+    ];
+
+    let rule = emission.share();
+    let follows_price = matches!(rule, Some(Share::PriceAndMiners | Share::Price));
+    let factors =
+        emission.subnets.first().filter(|_| follows_price).map(|subnet| subnet.pool).unwrap_or_default();
+    let mut formula = "moving price".to_owned();
+    let mut legends = Vec::new();
+    if factors.depth.is_some() {
+        columns.push(column("DEPTH", &|subnet| percent(subnet.pool.depth.unwrap_or(1.0))));
+        formula += " × depth";
+        legends.push(
+            "DEPTH = pool's TAO / (pool's TAO + flow_price_liquidity_k), so a shallow pool counts less.",
+        );
+    }
+    if factors.mature.is_some() {
+        columns.push(column("MATURE", &|subnet| percent(subnet.pool.mature.unwrap_or(1.0))));
+        formula += " × mature";
+        legends.push(
+            "MATURE is the part of the pool's TAO that counts: new TAO matures with a half-life of 14 days.",
+        );
+    }
+    if rule == Some(Share::PriceAndMiners) {
+        columns.push(column("WITHHELD", &|subnet| percent(subnet.miner_burned)));
+        formula += " × (1 − withheld)";
+    }
+
+    columns.push(column("SHARE", &|subnet| percent(subnet.share)));
+    columns.push(column("GETS(τ)", &|subnet| {
+        if subnet.enabled { tokens(subnet.offered.round() as u64) } else { "switched off".into() }
+    }));
+
+    if follows_price {
+        page.formula(&format!("share = {formula}, normalized; TAO = share × minted"));
+    }
+    page.columns(2, columns, &["OF ALL", "WITHHELD", "MATURE", "DEPTH"]);
+    if !legends.is_empty() {
+        page.legend(2, &legends.join(" "));
+    }
 }
 
 /// The claimed root dividends. Coldkeys with nothing to claim are left out.
@@ -381,6 +415,12 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
     let row = |(name, amount): (&str, u64)| [name.to_owned(), tokens(amount), percent(amount as f64 / all)];
     let rows: Vec<_> = shown.map(row).collect();
     page.table(16, ["FOR", "ALPHA", "PART"], &rows);
+
+    for tax in rules.taxes.iter().filter(|tax| tax.netuid == subnet.netuid) {
+        let tao = tokens(tax.tao);
+        let alpha = tokens(tax.alpha);
+        step!(page, " 5 tax", "{tao} τ and {alpha} α leave the pool, which does not move the price");
+    }
 }
 
 /// The text about a trade.

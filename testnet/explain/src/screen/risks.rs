@@ -246,7 +246,7 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
         match netuid {
             ROOT => {
                 let rule = "when root is full, a newcomer replaces the member with the lowest stake. Under \
-                            runtime 425 it needs more stake than that member. Under runtime 495 it pays a \
+                            runtime 425 it needs more stake than that member. From runtime 495 on it pays a \
                             fee, and immune members are skipped";
                 order(&mut page, all, ["UID", "STAKE(τ)"], rule);
             }
@@ -379,13 +379,16 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
 /// The text about the next halving.
 pub fn halving(halving: &Halving) -> String {
     let mut page = Page::new(false);
-    let Halving { issuance, threshold, blocks, now, after } = halving;
+    let Halving { issuance, burned, threshold, blocks, now, after } = halving;
     page.line("The next halving: each block will mint half as much TAO");
 
     let issuance = amount(*issuance);
     let threshold = amount(*threshold);
     let blocks = grouped(*blocks);
     step!(page, " when", "at a supply of {threshold} τ, in about {blocks} blocks (now {issuance} τ)");
+    if amount(*burned) != amount(0) {
+        step!(page, "", "that includes {} τ of burned TAO, which still counts as issued", amount(*burned));
+    }
     page.step(" effect", "the emission of the next block, without and with the halving:");
 
     let alpha =

@@ -8,13 +8,14 @@
 //!
 //! The submodules add more methods to `Node`: `shortfalls` finds rewards that a participant did not get, and why.
 //! `earlier_blocks` and `dissolutions` read the past, `market` explains prices and stakers, `stakes` a coldkey's stake,
-//! and `first_epoch` waits for an epoch.
+//! `emission` the new TAO and alpha, and `first_epoch` waits for an epoch.
 //!
 //! A `PastState` (from `state_after`) fetches its entries from the node as they are read. A failed request looks like a
 //! missing entry, and is reported only by `finish`. So call `finish` after the last read and before using the result.
 
 mod dissolutions;
 mod earlier_blocks;
+mod emission;
 mod first_epoch;
 mod market;
 pub(crate) mod roles;
@@ -33,6 +34,7 @@ use crate::cli::{
     output::{CliError, CommandResult, Output, legend, without_control_codes},
 };
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
+use emission::EmissionOptions;
 use market::TradeOptions;
 use serde_json::json;
 use std::{fmt::Display, process::ExitCode};
@@ -41,7 +43,7 @@ use taonet_api::{
     client::{BlockingClient, PastState},
     proto,
 };
-use taonet_chain::{AccountId, Event, Hash, Network, query, state::StateRead};
+use taonet_chain::{AccountId, Event, Hash, Network, state::StateRead};
 use taonet_explain::{
     self as explain, BlockTrace, ExplainError, Record,
     epoch::{
@@ -116,12 +118,8 @@ enum Topic {
     /// Which neuron and which subnet will be deregistered next, and the reasons for past deregistrations
     #[command(visible_alias = "deregistration")]
     Removal(NeuronOptions),
-    /// The TAO and alpha that a block emitted, subnet by subnet
-    Emission {
-        /// Also show the formulas, exact amounts and checks
-        #[arg(long)]
-        formulas: bool,
-    },
+    /// The TAO and alpha that a block emitted, or why a subnet's TAO has changed
+    Emission(EmissionOptions),
     /// When the next halving comes, and what it changes
     #[command(visible_alias = "supply")]
     Halving,
@@ -213,7 +211,7 @@ impl Explain {
             Topic::Scores(of) => node()?.scores(&of)?,
             Topic::Stake { account } => node()?.stake(account)?,
             Topic::Removal(of) => node()?.removal(&of)?,
-            Topic::Emission { formulas } => node()?.emission(formulas)?,
+            Topic::Emission(options) => node()?.emission(&options)?,
             Topic::Transaction { hash } => node()?.client.ask(async |client| {
                 print_executed(client, names, client.transaction(&hash).await?).await;
                 Ok::<_, taonet_api::ApiError>(())
@@ -650,39 +648,6 @@ impl Node {
         }
 
         self.output.result(&scores_json(&scores), || screens::scores(&scores, &self.names));
-        Ok(())
-    }
-
-    /// `taonet explain emission`: the TAO and alpha that one block emitted.
-    fn emission(&self, formulas: bool) -> Result<(), CliError> {
-        if self.height == 0 {
-            let message = "block 0 is the genesis block, which has no emissions";
-            return Err(CliError::new(message, "Use one of the last 1,000 blocks."));
-        }
-
-        let (before, trace) = execute(&self.client, self.height)?;
-        let explained = explain::emission::emission(&trace, &before);
-        before.finish()?;
-        let explained = explained.map_err(disagreement)?.named(&self.names.all());
-
-        self.note_halvings(explained.subnets.iter().map(|subnet| subnet.netuid))?;
-
-        // The JSON document has the fields of the explanation and of the rules side by side.
-        let rules = explain::emission::NewerRules::of(&trace);
-        let mut value = serde_json::json!(explained);
-        for (key, more) in serde_json::json!(rules).as_object().into_iter().flatten() {
-            value[key] = more.clone();
-        }
-
-        let idle = Vec::from_iter(query::subnets(&before).into_iter().filter_map(|subnet| {
-            let owner_key = || subnet.owner.map(|owner| self.names.key_of(&owner));
-            let cause = pay::why_no_alpha(subnet.netuid, subnet.started, subnet.emits, owner_key)?;
-            Some(stopped(subnet.netuid, &cause))
-        }));
-        before.finish()?;
-
-        self.output
-            .result(&value, || screen::with_causes(&screen::emission(&explained, &rules, formulas), &idle));
         Ok(())
     }
 

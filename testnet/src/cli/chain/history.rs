@@ -31,7 +31,7 @@ use taonet_subnets::amount::Tao;
 use taonet_support::layout::pastable;
 
 /// How many epochs are shown by default, if the node has that many.
-const USUAL_EPOCHS: u32 = 20;
+pub(super) const USUAL_EPOCHS: u32 = 20;
 
 #[derive(Args)]
 pub(crate) struct History {

@@ -81,6 +81,7 @@ impl Explorer<'_> {
         // Root has no pool and no epochs, so all fields that depend on `pool` are left out for it.
         let pool = if netuid == 0 { None } else { subnet.pool.as_ref() };
         let why = |title: &str, command| Why { title: title.to_owned(), command, answer: None };
+        let emission = why("Why the emission has changed", format!("explain emission --netuid {netuid}"));
         let price = why("Why the price moves", format!("explain price --netuid {netuid}"));
         let last = subnet.last_epoch_block;
         let now = subnet.height;
@@ -95,7 +96,7 @@ impl Explorer<'_> {
             ("Alpha price", pool.map(|pool| alpha_price(pool.price) + price)),
             ("Moving price", pool.map(|pool| alpha_price(pool.moving_price))),
             ("Pool", pool.map(|pool| tao(pool.tao) + " and " + alpha(&subnet, pool.alpha))),
-            ("Emission per block", pool.map(|_| new_tao(&subnet))),
+            ("Emission per block", pool.map(|_| new_tao(&subnet) + emission)),
             ("No emission", (!stopped.is_empty()).then(|| text(&stopped))),
             ("Last epoch block", has_had_epoch(&subnet).then(|| to_block(last) + epoch)),
             ("Tempo", pool.map(|_| text(subnet.tempo) + " blocks")),
