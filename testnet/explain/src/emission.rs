@@ -153,7 +153,7 @@ pub struct SubnetEmission {
     /// How much of the moving price counts for the share.
     #[serde(flatten)]
     pub pool: PoolFactors,
-    /// The subnet's share of the TAO, after the pool's factors, any reduction for withheld incentive, and the emission gate.
+    /// The subnet's share of the TAO, after the pool's factors, any reduction for withheld incentive, and the gate.
     pub share: f64,
     /// Whether governance allows the subnet to get TAO.
     pub enabled: bool,

@@ -13,7 +13,7 @@
 
 mod null;
 
-use super::{INDENT, MAX_ENTRIES, Page, figures, grouped, percent, share};
+use super::{INDENT, MAX_ENTRIES, Page, amount, figures, grouped, percent, share};
 use crate::epoch::{ChildDividends, Epoch, Neuron, Paid, Weight, no_vote, paid_as};
 use std::cmp::Reverse;
 
@@ -468,7 +468,7 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     if own().any(|paid| [paid_as::INCENTIVE, paid_as::TAKE].contains(&paid.reason)) {
         step!(page, "", "incentive and take are added to the stake of its coldkey {}", neuron.owner);
     }
-    dividends_against_metagraph(&mut page, epoch, neuron);
+    dividends_against_share(&mut page, epoch, neuron);
 
     by_mechanism(&mut page, epoch, std::slice::from_ref(neuron));
     for child in &epoch.shared {
@@ -481,8 +481,8 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     Some(page.finish())
 }
 
-/// If a validator was paid more or less than the metagraph shows, adds where the difference went.
-fn dividends_against_metagraph(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
+/// If a validator was paid more or less than its share of the dividends, adds where the difference went.
+fn dividends_against_share(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let tokens = page.amounts();
     let paid = epoch.dividends_paid(neuron.uid);
     // Rounding alone makes a smaller difference.
@@ -491,12 +491,7 @@ fn dividends_against_metagraph(page: &mut Page, epoch: &Epoch, neuron: &Neuron) 
     }
 
     let shown = tokens(neuron.validated);
-    step!(
-        page,
-        "",
-        "the metagraph counts {shown} α of dividends for this neuron, but it was paid {} α",
-        tokens(paid)
-    );
+    step!(page, "", "its share of the dividends is {shown} α, but it was paid {} α", tokens(paid));
 
     let for_root = tokens(epoch.pending.root);
     if epoch.root_recycled() > 0 {
@@ -515,7 +510,7 @@ fn dividends_against_metagraph(page: &mut Page, epoch: &Epoch, neuron: &Neuron) 
     } else if epoch.earned.iter().any(|earned| earned.root_stake > 0) {
         page.step(
             "",
-            "← the metagraph's figure includes stake on root, but only staked alpha earned dividends in \
+            "← that share includes stake on root, but only staked alpha earned dividends in \
              this epoch",
         );
     }

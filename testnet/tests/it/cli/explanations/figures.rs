@@ -207,7 +207,8 @@ fn a_validator_learns_where_its_dividends_went_and_how_to_get_them() {
 
     let explain = || net.says("explain neuron //v -u 4", &[]);
     let screen = explain();
-    let missing = number_after(&screen, "the metagraph counts") - number_after(&screen, "but it was paid");
+    let missing =
+        number_after(&screen, "its share of the dividends is") - number_after(&screen, "but it was paid");
     assert!((missing - number_after(&screen, "none of the")).abs() < 0.0002, "{screen}");
     assert!(screen.contains("was recycled"), "{screen}");
 
