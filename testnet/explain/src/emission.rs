@@ -40,7 +40,9 @@ use taonet_chain::{
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
-    emission::{Candidate, InjectionRule, ShareRule, price_shares, root_sells, shares},
+    emission::{
+        Candidate, InjectionRule, ShareRule, maturity::Discounting, price_shares, root_sells, shares,
+    },
     fixed::{I96F32, U64F64},
 };
 
@@ -203,6 +205,11 @@ impl PoolFactors {
         let mature = if depth == Some(0.0) { 0.0 } else { counted / depth.unwrap_or(1.0) };
         PoolFactors { depth, mature: (settings.lambda != U64F64::ZERO).then_some(mature) }
     }
+}
+
+/// Whether one of the [`PoolFactors`] is switched on.
+pub fn discounts_pools(state: &dyn StateRead) -> bool {
+    maturity::discounting(state) != Discounting::default()
 }
 
 impl SubnetEmission {

@@ -2,7 +2,7 @@
 
 use super::{
     BlockTrace, ExplainError, Names, Record,
-    emission::{Emission, emission},
+    emission::{Emission, NewerRules, emission},
     epoch::{Epoch, epoch},
     price::{Order, price},
     screen, trace,
@@ -13,7 +13,7 @@ use taonet_chain::{
     genesis::{DEV_MINERS, DEV_NETUID, DEV_VALIDATORS},
     ledger::{accounts, children, stakes, subnets},
     memory::MemoryChain,
-    params::ParamId,
+    params::{ParamId, runtimes::Runtime},
     state::{MemoryState, Overlay, StateRead, tree::Tree},
     step::StepEvent,
 };
@@ -40,7 +40,17 @@ impl Seen {
 }
 
 fn dev_chain() -> MemoryChain {
-    MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision()).expect("the preset builds")
+    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(Runtime::LATEST);
+    MemoryChain::new(&genesis).expect("the preset builds")
+}
+
+/// Only this runtime claims root dividends automatically, keeps them out of all stakes, and leaves alpha unpaid.
+fn genesis_of_425() -> Genesis {
+    Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(Runtime::FIRST)
+}
+
+fn chain_of_425() -> MemoryChain {
+    MemoryChain::new(&genesis_of_425()).expect("the preset builds")
 }
 
 fn signed(chain: &MemoryChain, uri: &str, call: Call) -> Transaction {
@@ -79,15 +89,6 @@ fn run(until: u64, look: impl FnMut(&Seen)) -> Seen {
     run_on(dev_chain(), until, look)
 }
 
-/// Like `run`, but without automatic claims of root dividends. The coldkeys for these claims are drawn with the
-/// block hash, which depends on the state root. With automatic claims, any change to the state layout would
-/// therefore change the snapshots.
-fn run_without_draws(until: u64) -> Seen {
-    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
-    genesis.params.insert("num_root_claims".to_owned(), 0.into());
-    run_on(MemoryChain::new(&genesis).expect("the preset builds"), until, |_| {})
-}
-
 fn run_on(mut chain: MemoryChain, until: u64, mut look: impl FnMut(&Seen)) -> Seen {
     loop {
         let before = chain.state.clone();
@@ -104,8 +105,8 @@ fn run_on(mut chain: MemoryChain, until: u64, mut look: impl FnMut(&Seen)) -> Se
 #[test]
 fn every_block_is_explained_to_the_last_unit() {
     let (mut minted, mut epochs, mut claimed) = (0, 0, 0);
-    let genesis = dev_chain().state;
-    let end = run(60, |seen| {
+    let genesis = chain_of_425().state;
+    let end = run_on(chain_of_425(), 60, |seen| {
         let trace = seen.trace();
         let explained = emission(&trace, &seen.before).expect("the parts add up");
         assert_eq!(
@@ -209,14 +210,14 @@ fn fits(text: &str) {
 
 #[test]
 fn the_explanation_of_an_epoch_is_stable() {
-    let explained = run_without_draws(20).epoch();
+    let explained = run(20, |_| {}).epoch();
     insta::assert_snapshot!(screen::epoch(&explained, true));
     insta::assert_snapshot!(screen::neuron(&explained, 1, false).expect("a validator"));
 }
 
 #[test]
 fn a_weight_a_bond_and_a_payment_have_explanations_of_their_own() {
-    let epoch = run_without_draws(40).epoch();
+    let epoch = run(40, |_| {}).epoch();
     let cells = [(0, 4), (2, 7), (2, 3)].map(|(from, to)| (&epoch.neurons[from], &epoch.neurons[to]));
     let weights = cells.map(|(from, to)| screen::weight(&epoch, from, to, false)).join("\n");
     let bonds = cells.map(|(from, to)| screen::bond(&epoch, from, to, false)).join("\n");
@@ -227,12 +228,12 @@ fn a_weight_a_bond_and_a_payment_have_explanations_of_their_own() {
 
 #[test]
 fn the_explanation_of_an_emission_is_stable() {
-    let seen = run_without_draws(21);
+    let seen = run(21, |_| {});
     let explained: Emission = emission(&seen.trace(), &seen.before).expect("the parts add up");
     let [subnet] = explained.subnets.as_slice() else { panic!("one subnet emits: {explained:?}") };
     assert_eq!((subnet.netuid, subnet.share), (DEV_NETUID, 1.0));
     assert!(subnet.alpha_in > 0 && subnet.spent > 0);
-    let text = screen::emission(&explained, &Default::default(), true);
+    let text = screen::emission(&explained, &NewerRules::of(&seen.trace()), true);
     fits(&text);
     insta::assert_snapshot!(text);
 }
@@ -314,7 +315,7 @@ fn account(uri: &str) -> AccountId {
 
 /// A chain on which val-b lends half of its stake to val-a, and the subnet has two mechanisms.
 fn chain_of_families() -> MemoryChain {
-    let mut chain = dev_chain();
+    let mut chain = chain_of_425();
     let mut state = Overlay::new(&chain.state);
     let mechanisms = Write::Param { netuid: Some(DEV_NETUID), param: ParamId(43), value: 2 };
     write(&mut state, mechanisms).expect("two mechanisms are allowed");
@@ -377,7 +378,7 @@ fn first_epoch(mut chain: MemoryChain) -> Epoch {
 
 #[test]
 fn miners_lose_a_part_while_root_gets_no_dividends() {
-    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let mut genesis = genesis_of_425();
     assert_eq!(first_epoch(MemoryChain::new(&genesis).expect("the genesis is valid")).sums.unearned, 0);
     genesis.subnets[0].alpha = Alpha::whole(10_000);
     let explained = first_epoch(MemoryChain::new(&genesis).expect("the genesis is valid"));
@@ -396,7 +397,7 @@ fn unearned_alpha_is_explained() {
         idle.because.contains("mechanism") && idle.amount.abs_diff(explained.pending.miners / 2) < 10_000
     );
     // All TAO on root is staked with a miner's hotkey, so no validator has root stake.
-    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let mut genesis = genesis_of_425();
     for stake in &mut genesis.root.stakes {
         stake.hotkey = account(DEV_MINERS[0].0);
     }

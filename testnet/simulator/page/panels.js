@@ -137,6 +137,14 @@ function aboutShares() {
     + `${cap}To see a purchase move the shares, start a network with “taonet up --preset demo”.`;
 }
 
+/** What else decides the shares. A report has no “Why?” that could explain it. */
+function aboutShareRules() {
+  const { discountsPools, runtime } = state.network;
+  const pools = discountsPools ? 'The price of a shallow pool, or of one with new TAO, counts less. ' : '';
+  const gate = runtime >= 495 ? 'The emission gate then shifts TAO from cheaper subnets to more expensive ones.' : '';
+  return pools + gate;
+}
+
 /** A panel with lines over blocks. A click goes to the block, unless `options` returns another `click`. */
 const overBlocks = (title, hint, series, needs = () => [], options = () => ({})) => ({
   title, hint, plot: lines,
@@ -241,10 +249,7 @@ const PANELS = {
   subnets: {
     title: 'Emission by subnet', plot: bars, isPresent: true,
     hint: 'New TAO per block, by default split by moving price.',
-    // A report has no “Why?” that could explain the gate.
-    remark: () => source.run ? aboutShares()
-      : state.network.runtime >= 495 ? 'The emission gate then shifts TAO from cheaper subnets to more expensive ones.'
-        : '',
+    remark: () => source.run ? aboutShares() : aboutShareRules(),
     needs: () => [state.network, state.netuid],
     data() {
       const total = sum(state.network.subnets.map(subnet => subnet.emission));

@@ -63,6 +63,7 @@ function networkAt(height) {
   };
   return {
     id: report.scenario, height, participants, runtime: recording.runtime,
+    discountsPools: recording.discounts_pools,
     nodes: heights.map(({ name, points }) =>
       ({ name, height: valueAt(points, height) ?? 0, state: stopped.includes(name) ? 'stopped' : 'running' })),
     links: nodeNames.flatMap((from, index) => nodeNames.slice(index + 1).map(to => link(from, to))),

@@ -95,6 +95,7 @@ fn record_block(
     let state = client.state_after(height);
     let subnets = query::subnets(&state);
     let runtime = added_params::runtime(&state);
+    recording.discounts_pools = explain::emission::discounts_pools(&state);
     state.finish()?;
 
     let explain = |subnet: &query::SubnetInfo| {

@@ -61,6 +61,8 @@ const SMALLEST_TRADE: u64 = 100_000_000;
 pub struct Recording {
     /// The number of the runtime in the last recorded block.
     pub runtime: Option<u16>,
+    /// Whether the depth or the maturity of a pool counted for its subnet's share in that block.
+    pub discounts_pools: bool,
     /// The subnets by netuid.
     pub subnets: BTreeMap<u16, SubnetRecord>,
     /// The nodes by name.
@@ -247,6 +249,7 @@ impl Recording {
     ) {
         let height = view.height();
         let runtime = added_params::runtime(view.state());
+        self.discounts_pools = taonet_explain::emission::discounts_pools(view.state());
 
         // An epoch that cannot be explained is missing from the plots, but fails nothing.
         for error in

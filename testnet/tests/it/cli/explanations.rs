@@ -4,6 +4,7 @@
 mod bounds;
 mod causes;
 mod dissolutions;
+mod emissions;
 mod figures;
 mod forecasts;
 mod history;
@@ -16,6 +17,7 @@ mod plain;
 mod quiet;
 mod remarks;
 mod shortfalls;
+mod stakes;
 mod staking_lesson;
 mod true_figures;
 
@@ -236,7 +238,8 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
     let epoch = net.json("explain epoch");
     let shared = &epoch["shared"][0];
     let parts = shared["parents"][0][1].as_u64().expect("an amount") + number(shared, "kept");
-    assert_eq!(parts, number(&epoch["neurons"][3], "validated"));
+    let earned = epoch["earned"].as_array().into_iter().flatten().find(|earned| earned["uid"] == 3);
+    assert_eq!(parts, number(earned.expect("m1 has dividends"), "before_sharing"));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::Net;
 
 #[test]
 fn a_refused_setting_names_its_bound() {
-    let net = Net::with(&["--runtime", "495"]);
+    let net = Net::new();
     net.run("subnets create -k //Eve -H //e");
     for (setting, phrases) in [
         ("max_allowed_uids 10", ["MaxAllowedUidsLessThanMinAllowedUids", "min_allowed_uids (64)"]),

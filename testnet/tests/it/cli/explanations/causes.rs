@@ -45,7 +45,7 @@ fn a_validator_needs_stake_then_a_permit_then_weights_then_bonds() {
 
 #[test]
 fn a_parent_earns_through_its_child() {
-    let net = Net::with(&["--runtime", "495"]);
+    let net = Net::new();
     net.run("subnets register -u 1 -k //Bob -H //new; stake add -u 1 -k //Bob -H //new --amount 500");
     net.run("root register -k //Bob -H //new");
     net.all_vote("--uids m1 --weights 1");
@@ -156,7 +156,7 @@ fn a_halving_of_alpha_is_the_cause_of_a_halved_pay() {
 
 #[test]
 fn a_swapped_hotkey_has_taken_over_a_uid() {
-    let net = Net::with(&["--runtime", "495"]);
+    let net = Net::new();
     net.all_vote("--uids m1 --weights 1");
     net.epoch();
     net.run("tx swap-hotkey -k //Two --hotkey m1 --new-hotkey //next --netuid 1");
@@ -263,7 +263,7 @@ fn a_refusal_is_left_out_once_the_same_call_has_succeeded() {
 
 #[test]
 fn a_child_passes_on_what_its_parent_receives_while_a_mechanism_has_no_weights() {
-    let net = Net::with(&["--runtime", "495"]);
+    let net = Net::new();
     net.set("max_allowed_uids 128; mechanism_count 2");
     net.run("subnets register -u 1 -k //Bob -H //new; stake add -u 1 -k //Bob -H //new --amount 500");
     // This lends all its stake weight to the subnet's owner.

@@ -179,7 +179,7 @@ impl Ledger {
 
 #[test]
 fn balances_stakes_prices_and_costs_are_those_of_the_chain() {
-    for runtime in ["425", "495"] {
+    for runtime in ["425", "608"] {
         let ledger = Ledger::start(runtime);
         ledger.net.run("dev fund //pat 54321.98765; dev set-param tao_weight 7%");
         ledger.check_costs();

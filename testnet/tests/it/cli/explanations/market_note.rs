@@ -27,7 +27,7 @@ fn write(home: &Home, head: &str, market: &str) -> String {
 fn exhaustive_commands_say_when_one_subnet_takes_all_tao() {
     for (market, takes_all) in MARKETS {
         let net = Net(Home::new());
-        let file = write(&net.0, "runtime = 495\nnetwork.authorities = 1", market);
+        let file = write(&net.0, "network.authorities = 1", market);
         net.0.up(&["--setup", &file, "--blocks", "manual"]);
         net.run("dev mine 11");
         let lines = "stake list val.cold; wallet balance val.cold; history; explain stake val; explain price; \

@@ -47,7 +47,7 @@ fn rules_that_are_switched_off_are_not_stated() {
 
 #[test]
 fn an_immune_member_of_root_is_not_said_to_be_removed_next() {
-    let net = Net::with(&["--runtime", "495"]);
+    let net = Net::new();
     net.run("dev set-param immunity_period 100 -u 0; root register -k //Two -H m1");
     net.says("explain removal m1 -u 0", &["m1 is safe for now: immunity protects it"]);
 }

@@ -144,7 +144,7 @@ fn tables_say_who_did_not_receive_its_amount() {
 
 #[test]
 fn root_stake_without_a_basket_is_said_to_earn_nothing() {
-    let net = Net::with(&["--runtime", "495"]);
+    let net = Net::new();
     net.has_no_note("stake add -u 0 -k //Bob -H val-b --amount 1");
     net.says("stake add -u 0 -k //Bob -H m1 --amount 1", &["m1 has no UID on root"]);
 
@@ -154,8 +154,8 @@ fn root_stake_without_a_basket_is_said_to_earn_nothing() {
 }
 
 #[test]
-fn under_runtime_608_a_coldkey_is_swapped_at_once_unless_it_is_protected() {
-    let net = Net::with(&["--runtime", "608"]);
+fn a_coldkey_is_swapped_at_once_unless_it_is_protected() {
+    let net = Net::new();
     let execute = "wallet swap-coldkey execute //Eve -k //Ferdie";
     net.refuses(
         "wallet swap-coldkey announce //Eve -k //Ferdie",

@@ -41,7 +41,7 @@ fn exhaustive_weights_that_have_come_since_the_epoch_are_named_with_their_block(
 fn exhaustive_a_staker_on_root_is_told_that_the_prices_are_too_low() {
     let subnet = "[[subnet]]\nname = 'low'\ntao = 2000\nalpha = 4000\ntempo = 5\n\
                   validators = [{ name = 'ann', stake = 1000 }]\nminers = [{ name = 'ben' }]";
-    for runtime in ["425", "495"] {
+    for runtime in ["425", "608"] {
         let net = Net::of(subnet, &["--runtime", runtime]);
         net.run(
             "stake add -u 0 -k //Dave -H ann --amount 500 -y; weights set -u 1 -k ann --uids ben --weights 1",
@@ -133,7 +133,7 @@ fn a_parent_key_is_told_what_its_child_key_costs_it() {
 
 #[test]
 fn a_swapped_hotkey_is_not_said_to_have_vanished() {
-    let net = Net::with(&["--runtime", "495"]);
+    let net = Net::new();
     net.run("tx swap-hotkey -k //Two --hotkey m1 --new-hotkey //next --netuid 1");
     net.epoch();
     let text = net.says("explain removal m1", &["m1 was swapped for"]);

@@ -1,0 +1,76 @@
+//! A staker learns what a deeper pool, a day and a claim are worth.
+
+use super::Net;
+use crate::support::home::number;
+use serde_json::Value;
+
+/// The parts of a stake's gain.
+const PARTS: [&str; 6] =
+    ["from_rewards", "from_price", "from_destroyed", "from_selling", "from_depth", "from_claim_fees"];
+
+fn signed(value: &Value, key: &str) -> i64 {
+    value[key].as_i64().unwrap_or_else(|| panic!("no `{key}` in {value}"))
+}
+
+#[test]
+fn new_liquidity_has_its_own_line_even_after_the_state_of_the_purchase_is_pruned() {
+    let net = Net::with(&["--preset", "demo"]);
+    let position = || net.json("explain stake //Dave")["subnets"][0].clone();
+    net.run("dev warp --epochs 1; stake add -u text -k //Dave -H val-a --amount 1000 -y");
+    let fresh = position();
+    assert!(signed(&fresh, "from_depth").abs() < 1_000 && fresh["per_day"].is_null(), "{fresh}");
+
+    for blocks in [300, 1_500] {
+        net.run(&format!("dev warp --blocks {blocks}"));
+        let held = position();
+        assert_eq!(PARTS.iter().map(|part| signed(&held, part)).sum::<i64>(), signed(&held, "gain"));
+        assert!(signed(&held, "from_depth") > 10_000_000_000, "{held}");
+
+        // Nobody else has traded, so the sale undoes what the purchase did to the price.
+        let price = signed(&held, "from_price");
+        assert!((price + signed(&held, "from_selling")).abs() < price / 20, "{held}");
+
+        let per_day = &held["per_day"];
+        assert_eq!(number(per_day, "tao"), number(&held, "from_rewards") * 7_200 / number(per_day, "blocks"));
+    }
+    net.says("explain stake //Dave", &["deeper than in block 20", "of rewards in 7,200 blocks"]);
+}
+
+#[test]
+fn a_claim_is_suggested_only_if_it_pays_for_its_fee_and_then_counts_in_the_result() {
+    let net = Net::new();
+    net.run("stake add -u 0 -k //Bob -H val-b --amount 1000; dev warp --epochs 3");
+    let screens = ["explain stake //Bob", "root claims //Bob"];
+    let command = "taonet root claim -k //Bob";
+
+    net.run("dev checkpoint cheap; dev set-param fee_per_cost 0.001");
+    for screen in screens {
+        assert!(!net.says(screen, &["is not worth its fee of 1.5000 τ"]).contains(command));
+    }
+
+    net.run("dev revert cheap");
+    for screen in screens {
+        net.says(screen, &["costs a fee of", command]);
+    }
+    let before = net.json("explain stake //Bob");
+    assert!(number(&before["subnets"][0]["per_day"], "tao") > 0, "unclaimed dividends count: {before}");
+
+    let fee = number(&net.json("root claim -k //Bob"), "fee");
+    assert!(fee > 0);
+    assert_eq!(number(&before["claim"], "fee"), fee);
+
+    let held = &net.json("explain stake //Bob")["subnets"][0];
+    assert_eq!(number(held, "gain"), number(held, "sale") - number(held, "paid") - fee);
+    net.says("explain stake //Bob", &["from the fees of the claims"]);
+}
+
+#[test]
+fn leaving_root_suggests_only_a_claim_that_pays_for_its_fee_under_runtime_425() {
+    let net = Net::with(&["--runtime", "425"]);
+    net.run("dev set-param num_root_claims 0; stake add -u 0 -k //Bob -H val-b --amount 1000; dev warp --epochs 2");
+    let leave = "stake remove -u 0 -k //Bob -H val-b --all --dry-run";
+    net.says(leave, &["root claim -u 1"]);
+
+    net.run("dev set-param fee_per_cost 0.001");
+    assert!(!net.says(leave, &[]).contains("root claim"));
+}
