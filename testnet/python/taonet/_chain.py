@@ -46,10 +46,10 @@ class Neuron:
 
     `stake` is the stake weight, which also counts a part of the hotkey's TAO on root. `stakes` lists the alpha itself.
 
-    `withheld` is the part of `emission` that was not paid out because the subnet's owner mined it. `collateral` is
-    alpha that the coldkey cannot sell until the neuron has earned `collateral_to_earn` more. With several mechanisms,
-    `emission` is less than the neuron's reward, so use `received` in `history` instead. `is_owner` says whether its
-    hotkey is the subnet's owner hotkey.
+    `emission` is what the chain records, as if miners and validators got equal parts of the subnet's split. For a
+    neuron's reward, use `received` in `history`. `withheld` is the alpha that was not paid out because the subnet's
+    owner mined it. `collateral` is alpha that the coldkey cannot sell until the neuron has earned `collateral_to_earn`
+    more. `is_owner` says whether its hotkey is the subnet's owner hotkey.
     """
 
     uid: int

@@ -62,10 +62,10 @@ class Event:
 class EpochRow:
     """A neuron after an epoch, which ran in the block `height`. The first epoch has the number 1.
 
-    `emission` is what the chain records. `received` is what became the stake of its coldkey and its nominators, with
-    the `owner_cut` if it is the owner's hotkey. `withheld` was mined, but burned or recycled. `incentive` is that of
-    one mechanism. With several mechanisms, `emission`, `dividends`, `consensus` and `validator_trust` are their
-    weighted averages, and only `received` is their sum. `stake` is the stake weight, as in `Neuron`.
+    `stake` and `emission` are as in `Neuron`. `received` is what became the stake of its coldkey and its nominators,
+    with the `owner_cut` if it is the owner's hotkey. `withheld` was mined, but burned or recycled. `incentive` is that
+    of one mechanism. With several mechanisms, `dividends`, `consensus` and `validator_trust` are their weighted
+    averages, and the amounts of alpha are their sums. Before runtime 608, `emission` is an average too.
     """
 
     epoch: int

@@ -108,6 +108,20 @@ def test_burned_pay_is_not_received(start):
     assert net.result("judge").sold == pytest.approx(before.worth, rel=0.001)
 
 
+def test_the_recorded_emission_ignores_the_split_and_sums_the_mechanisms(start):
+    split = {"split_burn": 0.21, "split_owner": 0.18, "split_validator": 0.41}
+    net = start(network(), params=split | {"mechanism_count": 2, "max_allowed_uids": 16})
+    for mechanism in 0, 1:
+        net.set_weights("judge", {"ann": 1, "boss": 1}, mechanism=mechanism)
+    net.epochs(2)
+
+    # In ten blocks, miners get 2 α and validators 4.1 α. The record gives each side half of the sum.
+    judge, ann, boss = net.history(epochs=1)
+    assert (judge.emission, ann.emission) == pytest.approx((3.05, 1.525), abs=0.001)
+    assert (judge.received, ann.received, boss.withheld) == pytest.approx((4.1, 1, 1), abs=0.001)
+    assert net["boss"].withheld == boss.withheld
+
+
 def test_a_market_gives_its_share_and_its_neurons_sell(start):
     net = start(network(), market={"share": "2%", "price": 0.05, "miners_sell": 0.8})
     net.set_weights("judge", {"ann": 1})

@@ -193,7 +193,7 @@ pub struct NeuronView {
     pub dividends: f64,
     /// The validator trust: the sum of the neuron's weights after they are clipped to the consensus.
     pub trust: f64,
-    /// The alpha that the last epoch emitted to the neuron.
+    /// The alpha that the last epoch recorded for the neuron, as if miners and validators got equal parts.
     pub emission: f64,
     /// The exact numbers.
     pub info: NeuronInfo,
