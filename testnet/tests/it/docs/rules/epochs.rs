@@ -130,7 +130,7 @@ fn root_is_paid_from_the_validators_part_of_a_split() {
     // With a root proportion of a half, root gets 20.5 % of all, and validators keep 4.5 %.
     let root = root_baseline(U96F32::from_ratio(1, 2));
     assert_eq!(split.check(root), Ok(()));
-    let divided = split.divide_rounding_down(Alpha::whole(1), root, true);
+    let divided = split.divide(Alpha::whole(1), root, true);
     let parts = divided.accrual;
     let per_mille = [divided.burned, parts.owner, parts.server, parts.root, parts.validator]
         .map(|alpha| (alpha.units() + 500_000) / 1_000_000);

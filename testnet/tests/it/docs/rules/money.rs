@@ -65,12 +65,12 @@ fn a_purchase_raises_the_price_and_a_sale_undoes_it() -> Result<(), PoolError> {
     assert_eq!(pool.price(), U64F64::from_int(1).div(U64F64::from_int(4)));
 
     // 100 TAO buy less than 400 alpha, because the product of the reserves stays constant.
-    let bought = pool.buy(Tao::whole(100), DEFAULT_BUY_LIMIT, Pricing::before_608(0))?.paid_out;
+    let bought = pool.buy(Tao::whole(100), DEFAULT_BUY_LIMIT, Pricing::new(0))?.paid_out;
     assert_eq!(bought.units() / 1_000_000_000, 363);
     assert!(pool.price() > U64F64::from_int(30).div(U64F64::from_int(100)));
 
     // Selling it all returns the TAO, except a rounding remainder that stays in the pool.
-    let back = pool.sell(bought, DEFAULT_SELL_LIMIT, Pricing::before_608(0))?.paid_out;
+    let back = pool.sell(bought, DEFAULT_SELL_LIMIT, Pricing::new(0))?.paid_out;
     assert!(back <= Tao::whole(100) && back > Tao::new(99_999_999_000));
     Ok(())
 }
@@ -135,8 +135,8 @@ fn an_older_subnet_gets_less_liquidity_and_more_chain_buys() -> Result<(), PoolE
     // An old one with 9.5 million: 5 % and 95 %.
     assert_eq!(amounts(offered(Alpha::whole(9_500_000))), [31_678_796, 1_267_151, 23_732_848]);
 
-    // The first one, under runtime 495: the chain buys, and then the liquidity enters. The weight barely moves.
-    let bought = pool.buy(Tao::new(18_134_633), DEFAULT_BUY_LIMIT, Pricing::before_608(0))?.paid_out;
+    // In the first one, the chain buys, and then the liquidity enters. The weight barely moves.
+    let bought = pool.buy(Tao::new(18_134_633), DEFAULT_BUY_LIMIT, Pricing::new(0))?.paid_out;
     assert_eq!(bought, Alpha::new(453_365_413));
 
     let tao_in = Tao::new(6_865_366);
@@ -248,7 +248,7 @@ fn a_watermark_excludes_earlier_dividends() -> Result<(), &'static str> {
 #[test]
 fn a_claim_turns_shares_of_a_basket_into_root_stake() -> Result<(), Box<dyn std::error::Error>> {
     let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
-    genesis.runtime = Some(Runtime::up_to(495));
+    genesis.runtime = Some(Runtime::LATEST);
     let chain = MemoryChain::new(&genesis)?;
     let mut state = Overlay::new(&chain.state);
     let block = BlockContext { number: 1, author: None, parent_hash: Default::default() };

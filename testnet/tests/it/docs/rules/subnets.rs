@@ -2,9 +2,9 @@
 
 use taonet_chain::{
     BlockContext, Call, CallError, DevOptions, Event, Genesis, Hash, Keypair, dispatch,
-    ledger::{params, swaps::coldkey_hash},
+    ledger::{accounts::balance, params},
     memory::MemoryChain,
-    params::Param,
+    params::{Param, runtimes::Runtime},
     state::Overlay,
 };
 use taonet_subnets::{
@@ -43,7 +43,7 @@ fn only_the_leader_decides_under_null_consensus() {
 fn holders_gain_nothing_by_selling_before_a_dissolution() -> Result<(), PoolError> {
     let mut pool = Pool::new(Tao::whole(1_000), Alpha::whole(60));
     let mut sell =
-        || pool.sell(Alpha::whole(20), DEFAULT_SELL_LIMIT, Pricing::before_608(0)).map(|sale| sale.paid_out);
+        || pool.sell(Alpha::whole(20), DEFAULT_SELL_LIMIT, Pricing::new(0)).map(|sale| sale.paid_out);
     assert_eq!((sell()?, sell()?), (Tao::whole(250), Tao::whole(150)));
     let parts = divide_pot(Tao::whole(1_000), &[20, 20, 60]);
     assert_eq!(parts, [Tao::whole(200), Tao::whole(200), Tao::whole(600)]);
@@ -83,26 +83,23 @@ fn an_owner_sets_only_its_own_parameters_within_their_ranges() -> Result<(), Box
 }
 
 #[test]
-fn a_dispute_stops_a_thiefs_coldkey_swap() -> Result<(), Box<dyn std::error::Error>> {
-    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())?;
+fn a_coldkey_swaps_at_once_into_a_key_that_has_agreed() -> Result<(), Box<dyn std::error::Error>> {
+    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(Runtime::LATEST);
+    let chain = MemoryChain::new(&genesis)?;
     let mut state = Overlay::new(&chain.state);
-    let account = |uri: &str| Keypair::from_uri(uri).expect("a URI").account();
-    let send = |state: &mut Overlay<'_>, number, uri: &str, call: Call| {
-        dispatch(state, &BlockContext { number, author: None, parent_hash: Hash::ZERO }, &account(uri), &call)
-    };
+    let block = BlockContext { number: 1, author: None, parent_hash: Hash::ZERO };
+    let old = Keypair::from_uri("//Ferdie")?.account();
+    let new = Keypair::from_uri("//Eve")?.account();
+    let together = balance(&state, &old).saturating_add(balance(&state, &new));
 
-    // Ferdie's coldkey is compromised: somebody announces a swap. Now the coldkey can pay nobody, not even the thief.
-    let announce = |uri: &str| Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&account(uri)) };
-    send(&mut state, 20, "//Ferdie", announce("//thief"))?;
-    let pay = Call::Transfer { to: account("//thief"), amount: Tao::whole(1) };
-    assert_eq!(send(&mut state, 21, "//Ferdie", pay), Err(CallError::ColdkeySwapAnnounced));
-    let swap = |uri: &str| Call::SwapColdkeyAnnounced { new_coldkey: account(uri) };
-    assert_eq!(send(&mut state, 4_000, "//Ferdie", swap("//thief")), Err(CallError::ColdkeySwapTooEarly));
+    // Eve's key is in use, so it must agree first.
+    let swap = Call::SwapColdkeyNow { new_coldkey: new };
+    assert_eq!(dispatch(&mut state, &block, &old, &swap), Err(CallError::ColdkeySwapDestinationNotAllowed));
+    dispatch(&mut state, &block, &new, &Call::AllowColdkeySwapFrom { source_coldkey: Some(old) })?;
 
-    // Ferdie sees it in time and disputes; governance moves everything to a fresh key.
-    send(&mut state, 5_000, "//Ferdie", Call::DisputeColdkeySwap)?;
-    assert_eq!(send(&mut state, 36_020, "//Ferdie", swap("//thief")), Err(CallError::ColdkeySwapDisputed));
-    let rescue = Call::SwapColdkey { old_coldkey: account("//Ferdie"), new_coldkey: account("//fresh") };
-    send(&mut state, 36_021, "//Alice", rescue)?;
+    // The swap costs 0.1 TAO, and moves all the rest.
+    dispatch(&mut state, &block, &old, &swap)?;
+    assert_eq!(balance(&state, &old), Tao::ZERO);
+    assert_eq!(balance(&state, &new), together.saturating_sub(Tao::new(100_000_000)));
     Ok(())
 }
