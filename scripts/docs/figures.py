@@ -287,7 +287,7 @@ def pool() -> Figure:
 
 def supply() -> Figure:
     title = "Each halving leaves half of the rest"
-    plot = Plot(title, x="years, if nothing is recycled", xs=range(0, 21, 4), y="million TAO", ys=[0, 10.5, 15.75, 21])
+    plot = Plot(title, x="years", xs=range(0, 21, 4), y="million TAO issued", ys=[0, 10.5, 15.75, 21])
     years, issued = 0.0, 0.0
     with network("supply"):
         for count in range(5):
