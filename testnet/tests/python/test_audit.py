@@ -126,7 +126,8 @@ def test_a_burn_share_halves_the_pay_in_a_market_with_commit_reveal(audit):
 
 
 def test_a_split_without_miners_is_refused_and_the_hint_helps(audit):
-    file = {"subnet": [{"name": "s", "tempo": 10, "params": {"split_burn": 0.41}}]}
+    split = {"split_burn": 0.41, "split_owner": 0.18, "split_validator": 0.41}
+    file = {"subnet": [{"name": "s", "tempo": 10, "params": split}]}
     with pytest.raises(TaonetError, match="gives miners nothing.*\n.*'split_burn': 0"):
         audit(file, attacks=[honest])
     assert audit(file, attacks=[honest], params={"split_burn": 0})["honest"].earned > 0
