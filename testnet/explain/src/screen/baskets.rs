@@ -1,6 +1,6 @@
 //! The texts for baskets. `name` gives the name of an account.
 
-use super::{Page, rounded};
+use super::{INDENT, Page, rounded};
 use crate::{
     baskets::{Basket, Holding, Shares},
     claim::Claim,
@@ -36,10 +36,18 @@ pub fn shares(all: &[Shares], claim: Claim, command: &str, name: &dyn Fn(&Accoun
     let mut page = Page::new(false);
     for held in all {
         contents(&mut page, &held.basket, name);
+        if held.basket.holdings.iter().any(|holding| holding.netuid != ROOT) {
+            page.legend(
+                INDENT,
+                "the basket's alpha is staked, so it keeps earning even while root gets no dividends",
+            );
+        }
         let part = percent(held.shares as f64 / held.basket.shares.max(1) as f64);
         step!(page, " own part", "{part} of the shares, worth {} τ", rounded(held.value));
 
-        if held.claim == 0 {
+        if held.claim == 0 && held.value >= held.threshold {
+            page.step("", "a claim pays nothing yet, because it skips tiny holdings");
+        } else if held.claim == 0 {
             step!(
                 page,
                 "",

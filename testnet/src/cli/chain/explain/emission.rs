@@ -25,7 +25,7 @@ pub(super) struct EmissionOptions {
     /// Explain why this subnet's TAO per block has changed
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
-    /// With -u, the earlier block to compare with [default: the first that `taonet history` shows]
+    /// With -u, the earlier block to compare with [default: up to 20 epochs earlier]
     #[arg(long, value_name = "HEIGHT", requires = "netuid")]
     since: Option<u64>,
     /// Also show the formulas, exact amounts and checks

@@ -5,8 +5,8 @@ use crate::support::home::number;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-const MAINNETS_POOLS: &str = "dev set-param flow_price_liquidity_k 1000; dev set-param flow_price_maturity_lambda 1.0; \
-                              dev set-param pool_liquidity_tax_bps 1800";
+const MAINNETS_POOLS: &str = "dev set-param flow_price_liquidity_k 1000TAO; \
+                              dev set-param flow_price_maturity_lambda 1.0; dev set-param pool_liquidity_tax_bps 1800";
 
 impl Net {
     fn demo() -> Net {
@@ -66,15 +66,14 @@ fn a_change_of_a_subnets_tao_has_the_right_cause() {
 #[test]
 fn a_comparison_needs_an_earlier_block_of_a_subnet() {
     let net = Net::new();
-    net.run("dev mine 1");
-    net.refuses("explain emission -u 1", &["no earlier block"]);
-    net.run("dev mine 4");
+    net.run("dev mine 5");
+    net.refuses("explain emission -u 1 --block 1", &["no earlier block"]);
     net.says("explain emission -u 1", &["in block 1, and", "no other subnet competes"]);
 
     net.refuses("explain emission -u 0", &["root gets no new TAO"]);
-    net.refuses("explain emission -u 9", &["subnet 9"]);
+    net.refuses("explain emission -u 9", &["no such subnet"]);
     for since in [0, 5, 6] {
-        net.refuses(&format!("explain emission -u 1 --since {since}"), &["after 0 and before 5"]);
+        net.refuses(&format!("explain emission -u 1 --block 5 --since {since}"), &["after 0 and before 5"]);
     }
 }
 
@@ -84,7 +83,7 @@ fn depth_maturity_and_the_tax_are_shown_only_where_they_are_on() {
     let text = net.says("explain emission", &["OF ALL SHARE"]);
     assert!(!text.contains("tax") && !net.says("explain halving", &[]).contains("burned TAO"), "{text}");
 
-    net.run("dev set-param flow_price_liquidity_k 1000; dev mine 1");
+    net.run("dev set-param flow_price_liquidity_k 1000TAO; dev mine 1");
     net.says("explain emission", &["OF ALL DEPTH SHARE"]);
 
     net.run(&format!("{MAINNETS_POOLS}; stake add -u text -k //Dave -H val-a --amount 300 -y; dev mine 2"));

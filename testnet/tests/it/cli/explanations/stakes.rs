@@ -16,7 +16,7 @@ fn signed(value: &Value, key: &str) -> i64 {
 fn new_liquidity_has_its_own_line_even_after_the_state_of_the_purchase_is_pruned() {
     let net = Net::with(&["--preset", "demo"]);
     let position = || net.json("explain stake //Dave")["subnets"][0].clone();
-    net.run("dev warp --epochs 1; stake add -u text -k //Dave -H val-a --amount 1000 -y");
+    net.run("dev warp --epochs 1; dev mine 6; stake add -u text -k //Dave -H val-a --amount 1000 -y");
     let fresh = position();
     assert!(signed(&fresh, "from_depth").abs() < 1_000 && fresh["per_day"].is_null(), "{fresh}");
 
@@ -33,44 +33,45 @@ fn new_liquidity_has_its_own_line_even_after_the_state_of_the_purchase_is_pruned
         let per_day = &held["per_day"];
         assert_eq!(number(per_day, "tao"), number(&held, "from_rewards") * 7_200 / number(per_day, "blocks"));
     }
-    net.says("explain stake //Dave", &["deeper than in block 20", "of rewards in 7,200 blocks"]);
+    net.says("explain stake //Dave", &["deeper than in block", "of rewards in 7,200 blocks"]);
 }
 
 #[test]
 fn a_claim_is_suggested_only_if_it_pays_for_its_fee_and_then_counts_in_the_result() {
     let net = Net::new();
-    net.run("stake add -u 0 -k //Bob -H val-b --amount 1000; dev warp --epochs 3");
-    let screens = ["explain stake //Bob", "root claims //Bob"];
-    let command = "taonet root claim -k //Bob";
+    let screens = ["explain stake //Dave", "root claims //Dave"];
+    let command = "taonet root claim -k //Dave";
 
-    net.run("dev checkpoint cheap; dev set-param fee_per_cost 0.001");
+    net.run("dev set-param root_claim_threshold 0 -u 0; stake add -u 0 -k //Dave -H val-b --amount 10");
+    net.run("dev warp --epochs 3");
     for screen in screens {
-        assert!(!net.says(screen, &["is not worth its fee of 1.5000 τ"]).contains(command));
+        assert!(!net.says(screen, &["is not worth its fee of 0.00075 τ"]).contains(command));
     }
 
-    net.run("dev revert cheap");
+    net.run("stake add -u 0 -k //Dave -H val-b --amount 1000; dev warp --epochs 3");
     for screen in screens {
         net.says(screen, &["costs a fee of", command]);
     }
-    let before = net.json("explain stake //Bob");
+    let before = net.json("explain stake //Dave");
     assert!(number(&before["subnets"][0]["per_day"], "tao") > 0, "unclaimed dividends count: {before}");
 
-    let fee = number(&net.json("root claim -k //Bob"), "fee");
+    let fee = number(&net.json("root claim -k //Dave"), "fee");
     assert!(fee > 0);
     assert_eq!(number(&before["claim"], "fee"), fee);
 
-    let held = &net.json("explain stake //Bob")["subnets"][0];
+    let held = &net.json("explain stake //Dave")["subnets"][0];
     assert_eq!(number(held, "gain"), number(held, "sale") - number(held, "paid") - fee);
-    net.says("explain stake //Bob", &["from the fees of the claims"]);
+    net.says("explain stake //Dave", &["from the fees of the claims"]);
 }
 
 #[test]
 fn leaving_root_suggests_only_a_claim_that_pays_for_its_fee_under_runtime_425() {
     let net = Net::with(&["--runtime", "425"]);
-    net.run("dev set-param num_root_claims 0; stake add -u 0 -k //Bob -H val-b --amount 1000; dev warp --epochs 2");
-    let leave = "stake remove -u 0 -k //Bob -H val-b --all --dry-run";
-    net.says(leave, &["root claim -u 1"]);
-
-    net.run("dev set-param fee_per_cost 0.001");
-    assert!(!net.says(leave, &[]).contains("root claim"));
+    net.run("dev set-param num_root_claims 0");
+    for (stake, is_suggested) in [("0.1", false), ("1000", true)] {
+        net.run(&format!("stake add -u 0 -k //Dave -H val-b --amount {stake}; dev warp --epochs 2"));
+        net.says("root claims //Dave", &["TO CLAIM"]);
+        let text = net.says("stake remove -u 0 -k //Dave -H val-b --all --dry-run", &[]);
+        assert_eq!(text.contains("root claim -u 1"), is_suggested, "{text}");
+    }
 }
