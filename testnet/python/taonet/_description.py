@@ -67,11 +67,11 @@ def describe(
         description, folder = answer["description"], Path(answer["folder"])
 
     for path, value in overrides.items():
-        override(description, path, plain(value))
+        override(pipe, description, path, plain(value))
         # If the subnet has its own key `tempo`, that would win over the parameter.
         if path.startswith("subnet.") and path.endswith(".params.tempo") and value is not None:
             with suppress(TaonetError):
-                override(description, path.removesuffix("params.tempo") + "tempo", None)
+                override(pipe, description, path.removesuffix("params.tempo") + "tempo", None)
 
     # Sort the parameters into those of the network and those of every subnet. A dump of the SDK has only the latter,
     # and already as the chain's integers.
@@ -140,7 +140,7 @@ def subnets(description: Mapping[str, Any], what: str) -> list[dict[str, Any]]:
     return list(description["subnet"])
 
 
-def override(description: dict[str, Any], path: str, value: Any) -> None:
+def override(pipe: Pipe, description: dict[str, Any], path: str, value: Any) -> None:
     """Sets the value at a path such as `subnet.0.miners.lazy.command`. `None` removes it.
 
     An entry of a list has its position or its name. A dict under a new name becomes a new entry.
@@ -170,7 +170,7 @@ def override(description: dict[str, Any], path: str, value: Any) -> None:
             raise invalid(f"the override {path} treats a single value as a table", "End the path at that value.")
         elif not is_last:
             # A missing step is created: as a list for these keys of a network file, and as a table otherwise.
-            is_list = key in ("subnet", "service", "account", "validators", "miners")
+            is_list = key not in place and key in ("validators", "miners", *pipe.ask("keys")["lists"])
             place = place.setdefault(key, [] if is_list else {})
         elif value is not None:
             place[key] = value

@@ -246,7 +246,7 @@ class Sim(AnyNetwork):
 
         try:
             description, _ = describe(pipe, Path(folder), source, params or {}, with_market(overrides, market))
-            check_overrides(description, overrides or {}, functions or {})
+            check_overrides(pipe, description, overrides or {}, functions or {})
             enlisted = take_functions(description, functions or {})
             neurons = pipe.ask("simulate", description=description)
             super().__init__(pipe, neurons)

@@ -6,16 +6,19 @@ from collections.abc import Mapping
 from typing import Any
 
 from ._description import entries, invalid, names_of
+from ._pipe import Pipe
 
 __tracebackhide__ = True
 
-# The keys that concern only processes.
-OF_PROGRAMS = ("isolate", "share", "max_sleep", "sdk", "wait", "env", "service", "earns", "start_timeout")
+# The keys of a subnet or a neuron that concern only processes. The program `taonet` knows those of the top level.
+OF_PROGRAMS = ("max_sleep", "sdk", "wait", "env", "earns")
 # The keys of a subnet that concern only built-in validators.
 OF_BUILT_IN = ("timeout_ms", "questions")
 
 
-def check_overrides(description: Mapping[str, Any], overrides: Mapping[str, Any], functions: Mapping[str, Any]) -> None:
+def check_overrides(
+    pipe: Pipe, description: Mapping[str, Any], overrides: Mapping[str, Any], functions: Mapping[str, Any]
+) -> None:
     """`description` has the overrides already, and still has its functions."""
     for path, value in overrides.items():
         *steps, key = path.split(".")
@@ -23,8 +26,8 @@ def check_overrides(description: Mapping[str, Any], overrides: Mapping[str, Any]
         if value is None or table is None or steps[-1:] in (["params"], ["market"]):
             continue
 
-        # What lies within these tables concerns only programs too.
-        if steps[:1] == ["service"] or steps[-1:] == ["env"]:
+        # What lies within such a key concerns only programs too.
+        if path.partition(".")[0] in pipe.ask("keys")["of_programs"] or steps[-1:] == ["env"]:
             key = "env"
 
         # One set of overrides may serve both backends, with a command for one and a function for the other.

@@ -67,6 +67,7 @@ use taonet_simulator::{
     network_file::{
         NetworkSpec,
         keys::{self, KeyName},
+        top_level::{Concern, Shape, TOP_LEVEL, TopLevelKey},
     },
     scenario::Document,
 };
@@ -76,10 +77,6 @@ use toml::Table;
 /// The maximum length of a request. The scores of 256 validators for 4,096 miners take less than half of it.
 const MAX_LINE_BYTES: u64 = 64 << 20;
 
-/// The keys of a scenario that describe its network.
-const NETWORK_KEYS: [&str; 8] =
-    ["seed", "runtime", "revision", "isolate", "share", "network", "account", "subnet"];
-
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Request {
@@ -87,6 +84,8 @@ enum Request {
     Read { file: PathBuf },
     /// Checks a description, and returns the text of its network file.
     Write { description: Table },
+    /// Which top-level keys of a description are lists, and which concern only programs.
+    Keys {},
     /// The unit of a parameter, its integer for 1, and whether it belongs to the whole network.
     Unit { name: String },
     /// The parameters' own names for these, which may be the SDK's.
@@ -191,6 +190,7 @@ impl Pipe {
             (Request::Write { description }, _) => {
                 check_description(&description).map(|(document, _)| encode(document.text()))
             }
+            (Request::Keys {}, _) => Ok(top_level_keys()),
             (Request::Unit { name }, _) => {
                 let param = Param::by_name(params::names::own(&name)).ok_or_else(|| {
                     ApiError::invalid(format!("unknown parameter `{name}`"), &names::parameter_hint(&name))
@@ -330,6 +330,13 @@ fn key_of(arguments: &ArgMatches) -> Result<Option<String>, ApiError> {
     }
 }
 
+/// Answers [`Request::Keys`].
+fn top_level_keys() -> Json {
+    let lists = TOP_LEVEL.iter().filter(|key| key.shape == Shape::List).map(|key| key.name);
+    let of_programs = TOP_LEVEL.iter().filter(|key| key.concern != Concern::Chain).map(|key| key.name);
+    encode(json!({ "lists": Vec::from_iter(lists), "of_programs": Vec::from_iter(of_programs) }))
+}
+
 /// Answers [`Request::Read`].
 fn read(file: &Path) -> Answer {
     let source = Source::read(file).map_err(|error| error.error)?;
@@ -340,7 +347,7 @@ fn read(file: &Path) -> Answer {
     // Of a scenario, only the network is wanted.
     let mut description = source.document.values().clone();
     if source.document.is_scenario() {
-        description.retain(|key, _| NETWORK_KEYS.contains(&key));
+        description.retain(|key, _| TopLevelKey::named(key).is_some());
     }
     Ok(encode(json!({ "description": description, "folder": source.folder.to_string_lossy() })))
 }

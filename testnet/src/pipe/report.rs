@@ -38,7 +38,7 @@ impl Run {
         // The page is made for the reports of scenarios, so wrap the run in a minimal scenario without findings.
         let mut scenario = scenario::read("schema = 1\nname = \"test\"\ntime.until.blocks = 1")?.scenario;
         scenario.about = about;
-        scenario.subnets = setup.subnets.clone();
+        scenario.setup.subnets = setup.subnets.clone();
 
         let findings = Vec::new();
         let trace = Vec::new();
@@ -78,7 +78,8 @@ pub(super) fn of_node(client: &BlockingClient, names: &Names, about: String) -> 
     // Add what only the local record knows: the roles and methods of the neurons, and the forked subnet.
     page["validators"] = json!(validators);
     for neuron in neurons {
-        page["participants"][&neuron.name] = json!(Participant { role: neuron.role, method: neuron.method });
+        let method = neuron.work.method().map(str::to_owned);
+        page["participants"][&neuron.name] = json!(Participant { role: neuron.role, method });
     }
     page["netuid"] = lookup::record(global).and_then(|record| record.forked_netuid()).into();
     Ok(html(&page.to_string()))

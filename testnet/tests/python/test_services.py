@@ -103,3 +103,20 @@ def test_a_reset_restores_the_files_and_runs_all_services_again(shared, turn):
 
     (files / "of-a-test").touch()
     shared.kill("web", "writer")
+
+
+def test_a_scenario_keeps_its_services_and_variables_if_a_test_changes_a_parameter(taonet, tmp_path):
+    scenario = tmp_path / "scenario.toml"
+    scenario.write_text(
+        """
+        schema = 1
+        name = "backend"
+        time.until.blocks = 1
+        network.authorities = 1
+        env.WORD = "of-the-file"
+        service = [{ name = "job", command = "echo $WORD" }]
+        subnet = [{ name = "s" }]
+        """
+    )
+    net = taonet.up(scenario, params={"tempo": 30})
+    assert "of-the-file" in net.logs("job")

@@ -148,8 +148,7 @@ pub(crate) fn time_limit(record: &NetworkRecord, goal: Goal) -> Result<Duration,
         .map_err(|error| system_failure("failed to read start_timeout", &error))?;
     let limit = chosen.or(of_file.start_timeout).unwrap_or(TIMEOUT);
 
-    let programs =
-        record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle()).count();
+    let programs = record.neurons.iter().filter(|neuron| neuron.runs_program()).count();
     let groups = if matches!(goal, Goal::Block { .. }) { 1 } else { programs.div_ceil(PROGRAMS_PER_TIMEOUT) };
     Ok(limit.saturating_mul(u32::try_from(groups).unwrap_or(u32::MAX).max(1)))
 }
@@ -265,7 +264,7 @@ impl Wait<'_> {
         let is_block = matches!(self.goal, Goal::Block { .. });
 
         // No block waits for a built-in miner.
-        if neuron.is_killed() || (is_block && !neuron.is_validator() && neuron.program.is_none()) {
+        if neuron.is_killed() || (is_block && !neuron.is_validator() && neuron.is_built_in()) {
             return Ok(false);
         }
 
@@ -434,10 +433,10 @@ pub fn is_lost(facts: &Facts) -> bool {
 
 /// What a neuron has not done, although it should have.
 pub(crate) fn lack(neuron: &NeuronRecord) -> &'static str {
-    match (neuron.is_validator(), &neuron.program) {
+    match (neuron.is_validator(), neuron.is_built_in()) {
         (true, _) => "set no weights",
-        (false, Some(_)) => "sent no successful transaction",
-        (false, None) => "not published an axon",
+        (false, false) => "sent no successful transaction",
+        (false, true) => "not published an axon",
     }
 }
 

@@ -17,6 +17,7 @@ pub use records::{
     record::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord, SCHEMA},
     record_cache,
     turn::Turn,
+    work::{Behavior, KeyType, Work},
 };
 pub use settings::{
     block_hold::mode_name,

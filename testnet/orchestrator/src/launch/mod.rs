@@ -8,20 +8,11 @@
 //! `NetworkSpec` in memory.
 //!
 //! A neuron is a built-in program, or a custom program in any language ([`Options::programs`]). Both get their settings
-//! from the environment:
-//!
-//! | variable | value |
-//! |---|---|
-//! | `TAONET_RPC` | the gRPC endpoints of all nodes, separated by commas; the preferred node is first |
-//! | `TAONET_KEY_FILE` | the file with the hotkey's seed, 64 hex digits, readable by its owner only |
-//! | `TAONET_NETUID` | the subnet |
-//! | `TAONET_TOKEN` | the token of the nodes, if they need one |
-//! | `TAONET_CA` | the certificate of the nodes, if they use TLS |
-//!
-//! Custom programs also get a wallet (`wallet.rs`), a home in which it is found (`user_home.rs`), and the environment
-//! variables of the official SDK (`sdk.rs`). [`services`] are custom programs that are no neurons, and
-//! [`variables`] has what the network file sets for both.
+//! from the variables in [`environment`]. Custom programs also get a wallet (`wallet.rs`), and a home in which it is
+//! found (`user_home.rs`). [`services`] are custom programs that are no neurons, and [`variables`] has what the network
+//! file sets for both.
 
+pub mod environment;
 pub mod neuron_ports;
 pub mod neurons;
 pub mod nodes;

@@ -77,7 +77,7 @@ pub(crate) async fn open_all(record: &NetworkRecord) -> Result<(), ApiError> {
     }
 
     let mut programs: Vec<&NeuronRecord> =
-        record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle()).collect();
+        record.neurons.iter().filter(|neuron| neuron.runs_program()).collect();
     // If there are too many programs, validators come first, because faults are mostly tried on them.
     programs.sort_by_key(|neuron| !neuron.is_validator());
     programs.truncate(MAX_PROGRAMS_WITH_PORTS);
@@ -96,7 +96,7 @@ pub async fn open(record: &NetworkRecord, neurons: &[&NeuronRecord]) -> Result<(
 
     for _ in 0..ATTEMPTS {
         for (neuron, own) in neurons.iter().zip(&mut all) {
-            own.complete(record, neuron.program.is_some()).map_err(unwritable)?;
+            own.complete(record, !neuron.is_built_in()).map_err(unwritable)?;
             own.write(neuron)?;
         }
 

@@ -11,7 +11,7 @@
 //!    refused.
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the
 //!    netuid is appended to each name.
-//! 4. A custom program runs under a wrapper process (`wrapper.rs`). A neuron with the empty command has no process.
+//! 4. A custom program runs under a wrapper process (`wrapper.rs`). An idle neuron has no process.
 //! 5. A miner keeps its port, because the chain limits how often it may publish another one.
 //!
 //! Rules for the development preset:
@@ -22,10 +22,10 @@
 //! 3. The hotkey of the neuron `NAME` has the URI `//NAME`. Its coldkey is a development account.
 
 use super::{
+    environment::{Environment, Owner, Site},
     neuron_ports,
     processes::taonet,
-    programs,
-    variables::{self, Owner},
+    programs, variables,
 };
 use crate::{
     base::{
@@ -33,17 +33,17 @@ use crate::{
         request_failure, stuck, system_failure, unwritable,
     },
     disk::{
-        Inherited, NetworkRecord, NeuronRecord, NodeRecord, OwnLink, Program, isolation, logging_folder, sdk,
-        sleeps, syncs, wallet,
+        Behavior, Inherited, KeyType, NetworkRecord, NeuronRecord, OwnLink, Program, Work, isolation,
+        logging_folder, sdk, syncs, wallet,
     },
     observe::{
-        connect_to, cut_off_last, leading_node,
+        connect_to, leading_node,
         on_chain::{self, next_nonce},
         version_key,
     },
 };
-use std::{collections::BTreeMap, ffi::OsString, fs, io, path::Path, process::Command};
-use taonet_api::{ApiError, Client, network_id::NetworkId};
+use std::{collections::BTreeMap, fs, io, path::Path, process::Command};
+use taonet_api::{ApiError, Client};
 use taonet_chain::{
     Genesis, Keypair,
     genesis::{
@@ -105,12 +105,12 @@ pub(crate) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
     let mut all = Vec::new();
     for (netuid, subnet) in setup.numbered() {
         for validator in &subnet.validators {
+            let policy = Some(validator.policy.clone().try_map(address)?.to_string());
+            let behavior = Behavior { method: None, policy, timeout_ms: Some(subnet.timeout_ms) };
             all.push(NeuronRecord {
-                policy: Some(validator.policy.clone().try_map(address)?.to_string()),
-                timeout_ms: Some(subnet.timeout_ms),
-                program: validator.command.clone(),
+                work: validator.command.as_deref().map_or(Work::BuiltIn(behavior), Work::of_command),
                 questions: subnet.questions.clone(),
-                sdk: sdk::stated(validator.sdk, validator.command.as_deref(), true),
+                key_type: sdk::stated(validator.sdk, validator.command.as_deref(), true).into(),
                 ..neuron(
                     &validator.name,
                     uris(&validator.name, &validator.coldkey)?,
@@ -121,13 +121,11 @@ pub(crate) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
         }
 
         for miner in &subnet.miners {
-            let (method, policy) = method_and_policy(miner, &subnet.name)?;
-            let method = Some(method);
-            let program = miner.command.clone();
+            let work = work_of(miner, &subnet.name)?;
             let plain = neuron(&miner.name, uris(&miner.name, &miner.coldkey)?, netuid, NeuronRole::Miner)?;
-            let sdk = sdk::stated(miner.sdk, miner.command.as_deref(), miner.is_awaited());
+            let key_type = sdk::stated(miner.sdk, miner.command.as_deref(), miner.is_awaited()).into();
             let may_earn_nothing = miner.earns == Some(false);
-            all.push(NeuronRecord { method, policy, program, sdk, may_earn_nothing, ..plain });
+            all.push(NeuronRecord { work, key_type, may_earn_nothing, ..plain });
         }
     }
 
@@ -145,24 +143,27 @@ pub(crate) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
     Ok(all)
 }
 
-/// Returns a miner's method and policy. The returned policy is `None` if the miner's policy specifies nothing but the
-/// method.
-fn method_and_policy(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<String>), String> {
+/// What a miner runs. A built-in one gets no policy if that would only name its method.
+fn work_of(miner: &MinerSpec, subnet: &str) -> Result<Work, String> {
+    if let Some(command) = &miner.command {
+        return Ok(Work::of_command(command));
+    }
+
     let mut policy = miner.policy.clone();
     let (default, methods) = AnyTask::methods_of(subnet);
     if policy.method.is_empty() {
         default.clone_into(&mut policy.method);
     }
 
-    let unknown = policy.methods().find(|method| !methods.contains(method));
-    if let (Some(method), None) = (unknown, &miner.command) {
+    if let Some(method) = policy.methods().find(|method| !methods.contains(method)) {
         let name = &miner.name;
         return Err(format!("the built-in miner has no method {method}; use your own program for {name}"));
     }
 
     let method = policy.method.clone();
     let is_plain = policy == MinerPolicy::by(method.as_str());
-    Ok((method, (!is_plain).then(|| policy.to_string())))
+    let policy = (!is_plain).then(|| policy.to_string());
+    Ok(Work::BuiltIn(Behavior { method: Some(method), policy, timeout_ms: None }))
 }
 
 /// Writes a neuron's keys into its folder, which is new or has been cleared, and reserves its ports. Returns the
@@ -171,7 +172,7 @@ pub(crate) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
     let dir = network.join(&neuron.name);
     let folder = NeuronDir::at(&dir);
     fs::create_dir_all(&dir)?;
-    if neuron.sdk != Some(true) {
+    if !neuron.has_sdk_key() {
         let key = Keypair::from_uri(&neuron.uri);
         let key = key.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
         syncs::save_key(network, &folder.key(), &key)?;
@@ -181,29 +182,21 @@ pub(crate) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
         fs::write(folder.questions(), questions)?;
     }
 
-    let has_axon = neuron.program.is_some() || neuron.is_miner();
+    let has_axon = !neuron.is_built_in() || neuron.is_miner();
     let axon_port = if has_axon { Some(ports.reserve(neuron.axon_port.unwrap_or(0))?) } else { None };
     let neuron = NeuronRecord { log: folder.log(), axon_port, ..neuron };
 
-    // A custom program gets a wallet, and none of the settings of built-in neurons.
-    if neuron.program.is_some() {
+    if !neuron.is_built_in() {
         wallet::write(&dir, &neuron)?;
         fs::write(&neuron.log, "")?;
         logging_folder::create(&dir)?;
-        // `sdk` is stored as `Some(false)` below, so only this marker tells the wrapper to watch the wallet.
-        if neuron.sdk.is_none() {
+        // The record says ed25519 from now on, so only this marker tells the wrapper to watch the wallet.
+        if neuron.key_type == KeyType::Unstated {
             folder.undecided().set()?;
         }
 
-        let origin = origin(&neuron)?;
-        return Ok(NeuronRecord {
-            method: None,
-            policy: None,
-            timeout_ms: None,
-            sdk: neuron.sdk.or(Some(false)),
-            origin,
-            ..neuron
-        });
+        let key_type = if neuron.has_sdk_key() { KeyType::Sr25519 } else { KeyType::Ed25519 };
+        return Ok(NeuronRecord { key_type, origin: origin(&neuron)?, ..neuron });
     }
 
     // A built-in validator serves its scores over HTTP.
@@ -219,7 +212,7 @@ fn origin(neuron: &NeuronRecord) -> io::Result<String> {
 /// Whether the neuron is built in, or its command was stored in this very folder. A command in a copied folder may come
 /// from somebody else, and must not be run.
 pub(crate) fn is_trusted(neuron: &NeuronRecord) -> bool {
-    neuron.program.is_none() || origin(neuron).is_ok_and(|origin| origin == neuron.origin)
+    neuron.is_built_in() || origin(neuron).is_ok_and(|origin| origin == neuron.origin)
 }
 
 /// Starts a miner or a validator, unless it has no program.
@@ -235,64 +228,31 @@ pub(crate) fn start(network: &NetworkRecord, index: usize) -> io::Result<Option<
 
     let neuron = &network.neurons[index];
     let inherited = Inherited::of(&network.folder())?;
-    let mut command = command(network, index, &inherited)?;
-    programs::name_network(&mut command, network);
-    if neuron.program.is_none() {
-        command.envs(NetworkId::of(&network.dir).map(|id| (NetworkId::VARIABLE, id.to_string())));
-    }
+    let mut command = command(network, index, Site::WithNetwork, &inherited)?;
     variables::give(&mut command, network, Owner::Neuron(neuron), &inherited)?;
     Process::start(&mut command, &neuron.log).map(Some)
 }
 
-/// Builds the command that runs a neuron, without the variables of [`variables::give`]. Built-in neurons and custom
-/// programs get their settings from the same environment variables. The list of nodes is rotated for each neuron, to
-/// spread the load. Nodes that are cut off come last.
-pub(crate) fn command(network: &NetworkRecord, index: usize, inherited: &Inherited) -> io::Result<Command> {
+/// Builds the command that runs a neuron, without the variables of [`variables::give`].
+pub(crate) fn command(
+    network: &NetworkRecord,
+    index: usize,
+    site: Site,
+    inherited: &Inherited,
+) -> io::Result<Command> {
     let neuron = network.neurons.get(index).ok_or(io::ErrorKind::NotFound)?;
-    let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));
-    let nodes = cut_off_last(network, from.iter().chain(before));
-    let own = OwnLink::of(neuron).unwrap_or_default();
-    let api_access = |node: &NodeRecord| {
-        let (common, access) = node.api_access();
-        (own.rpc(node).unwrap_or(common), access)
-    };
 
-    let mut command = if let Some(text) = &neuron.program {
-        // `taonet start` also runs the empty command.
+    // `taonet start` also runs the empty command of an idle neuron.
+    let mut command = if let Some(command) = neuron.work.command() {
         let NeuronRecord { name, workdir, process, log, .. } = neuron;
-        let program = Program { name, command: text, workdir, process: *process, log };
-
-        let mut command = programs::command(network, program, std::slice::from_ref(neuron), inherited)?;
-        command.env("TAONET_SCORES_FILE", neuron.scores_file());
-        command
-            .envs(sdk::environment(network, neuron, inherited))
-            .envs(sleeps::of_neuron(neuron, inherited)?);
-        command
+        programs::command(network, Program { name, command, workdir, process: *process, log }, inherited)?
     } else {
         let mut command = taonet(network)?;
         command.arg(neuron.role().unwrap_or(NeuronRole::Miner).name());
         command
     };
-    command.envs(programs::api_variables(nodes.into_iter().map(api_access)));
 
-    let scores =
-        neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
-    let key = if neuron.sdk == Some(true) { neuron.folder().hotkey() } else { neuron.folder().key() };
-    let listen_port = if neuron.is_miner() { neuron.axon_port } else { None };
-    let listen = listen_port.map(|port| format!("127.0.0.1:{port}"));
-
-    let settings: [(&str, Option<OsString>); 8] = [
-        ("TAONET_KEY_FILE", Some(key.into())),
-        ("TAONET_NETUID", Some(neuron.netuid.to_string().into())),
-        ("TAONET_LISTEN", listen.map(Into::into)),
-        ("TAONET_METHOD", neuron.method.as_ref().map(Into::into)),
-        ("TAONET_POLICY", neuron.policy.as_ref().map(Into::into)),
-        ("TAONET_TIMEOUT_MS", neuron.timeout_ms.map(|timeout_ms| timeout_ms.to_string().into())),
-        ("TAONET_QUESTIONS", Some(neuron.folder().questions()).filter(|file| file.exists()).map(Into::into)),
-        ("TAONET_SCORES", scores.map(Into::into)),
-    ];
-
-    command.envs(settings.into_iter().filter_map(|(name, value)| Some((name, value?))));
+    Environment::new(network, Owner::Neuron(neuron), site, inherited).set(&mut command)?;
     Ok(command)
 }
 
@@ -345,7 +305,7 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
     let neuron = &network.neurons[index];
 
     // Run a stored command only if it is known to come from this computer.
-    if let Some(program) = &neuron.program
+    if let Some(program) = neuron.work.command()
         && neuron.origin.is_empty()
     {
         let check = "an earlier version of taonet stored the neuron's command without recording its origin, so \
@@ -378,7 +338,7 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
     variables::check(network, Owner::Neuron(neuron))?;
 
     // A custom program always has ports of its own. A built-in neuron has them only after a fault.
-    if isolation::runs_program(neuron) || OwnLink::of(neuron).is_some() {
+    if neuron.runs_program() || OwnLink::of(neuron).is_some() {
         neuron_ports::open(network, &[neuron]).await?;
     }
 
@@ -401,20 +361,20 @@ async fn replace_process(
     }
 
     // This follows the stop, because a program that saves a file as it ends would overwrite the user's edit.
-    if isolation::runs_program(neuron) {
+    if neuron.runs_program() {
         isolation::prepare(network)?;
     }
 
     let nonce = next_nonce(neuron, client).await.map_err(request_failure)?;
     let system = |error| system_failure("failed to start a neuron", &error);
 
-    if neuron.is_validator() && neuron.program.is_some() {
+    if neuron.is_validator() && !neuron.is_built_in() {
         let height = client.status().await.map_err(request_failure)?.height;
         version_key::note_start(neuron, height).await?;
     }
 
     // A miner must keep the port that it has published, because the chain limits how often it may publish another.
-    if neuron.is_miner() && neuron.program.is_none() {
+    if neuron.is_miner() && neuron.is_built_in() {
         // A state file has no ports, and neither has the record of version 0.4.0.
         let published = on_chain::published_port(client, neuron.netuid, &neuron.hotkey).await;
         if let Some(port) = published.map_err(request_failure)?.filter(|port| Some(*port) != neuron.axon_port)
@@ -453,8 +413,7 @@ pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
             let policy = if is_tour { None } else { Some("pays:8".to_owned()) };
             let timeout_ms = if is_tour { None } else { Some(TIMEOUT_MS) };
             all.push(NeuronRecord {
-                policy,
-                timeout_ms,
+                work: Work::BuiltIn(Behavior { method: None, policy, timeout_ms }),
                 ..named(&format!("val-{letter}"), coldkey, NeuronRole::Validator)?
             });
         }
@@ -466,8 +425,7 @@ pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
             // charges more.
             let policy = (method == "mixture").then(|| "mixture+price:0.003".to_owned());
             all.push(NeuronRecord {
-                method: Some(method.to_owned()),
-                policy,
+                work: Work::BuiltIn(Behavior { method: Some(method.to_owned()), policy, timeout_ms: None }),
                 ..named(&name, coldkey, NeuronRole::Miner)?
             });
         }

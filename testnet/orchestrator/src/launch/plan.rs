@@ -29,7 +29,8 @@ use crate::{
         system_failure,
     },
     disk::{
-        AccountRecord, GenesisSummary, Home, NetworkRecord, NeuronRecord, NodeRecord, SCHEMA, isolation,
+        AccountRecord, GenesisSummary, Home, NetworkRecord, NeuronRecord, NodeRecord, SCHEMA, Work,
+        isolation,
         names::{Names, of_neuron, spelled},
         ownership, sdk, set_arguments, syncs,
     },
@@ -215,9 +216,11 @@ impl Options {
 
         // A command from `programs` overrides that of the description.
         for neuron in &mut all {
-            neuron.program = self.programs.get(&neuron.name).or(neuron.program.as_ref()).cloned();
-            neuron.has_typed_command = self.programs.contains_key(&neuron.name);
-            if neuron.program.is_some() {
+            if let Some(command) = self.programs.get(&neuron.name) {
+                neuron.work = Work::of_command(command);
+                neuron.has_typed_command = true;
+            }
+            if !neuron.is_built_in() {
                 let folder = if neuron.has_typed_command { Path::new(".") } else { &self.folder };
                 neuron.workdir =
                     folder.canonicalize().map_err(|error| format!("{}: {error}", folder.display()))?;

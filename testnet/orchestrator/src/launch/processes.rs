@@ -9,10 +9,14 @@ use crate::{
 };
 use std::{env, io, path::PathBuf, process::Command};
 
+/// The path of the `taonet` that runs this network's processes.
+pub(super) fn binary(network: &NetworkRecord) -> io::Result<PathBuf> {
+    if network.binary == PathBuf::new() { env::current_exe() } else { Ok(network.binary.clone()) }
+}
+
 /// Prepares a `taonet` command for a process of this network. The process will end with the network's supervisor.
 pub fn taonet(network: &NetworkRecord) -> io::Result<Command> {
-    let own = network.binary == PathBuf::new();
-    let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
+    let mut command = Command::new(binary(network)?);
     command.envs(open_files::for_child());
 
     if network.supervisor.is_some_and(|supervisor| supervisor.is_running()) {

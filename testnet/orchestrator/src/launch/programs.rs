@@ -5,27 +5,20 @@ use super::{processes::taonet, wrapper};
 use crate::{
     base::{Process, ProcessDir, not_running, process::wait_until, stuck, unwritable},
     disk::{
-        Inherited, NetworkRecord, NeuronRecord, Program,
+        Inherited, NetworkRecord, Program,
         isolation::{common_home, workdir},
-        logging_folder, proxy, shim, user_home,
+        logging_folder, proxy, user_home,
     },
     observe::shim_problems,
 };
 use rustix::process::Signal;
-use std::{
-    env,
-    ffi::OsString,
-    io,
-    path::{Path, PathBuf},
-    process::Command,
-};
-use taonet_api::{ApiError, client::Access};
+use std::{io, process::Command};
+use taonet_api::ApiError;
 
-/// Prepares a program's folder, and builds the command of its wrapper. The program may use the ports of `neurons`.
+/// Prepares a program's folder, and builds the command of its wrapper.
 pub(super) fn command(
     network: &NetworkRecord,
     program: Program<'_>,
-    neurons: &[NeuronRecord],
     inherited: &Inherited,
 ) -> io::Result<Command> {
     let dir = program.log.parent().ok_or(io::ErrorKind::NotFound)?;
@@ -35,48 +28,14 @@ pub(super) fn command(
     shim_problems::reset(&program.folder())?;
 
     let mut command = taonet(network)?;
-    if let Some(path) = path_with(Path::new(command.get_program()), inherited) {
-        command.env("PATH", path);
-    }
     workdir::confine(&mut command, &copies, program, inherited)?;
     command.envs(common_home::environment(&copies, inherited));
-    command.envs(shim::environment(network, neurons, inherited)?);
     command.envs(proxy::environment(network, inherited));
 
-    // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program never
-    // signs with it.
-    command.env(wrapper::DIR_VARIABLE, dir).env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
+    // `TAONET_KEY` holds the user's key, with which the program must never sign.
+    command.env(wrapper::DIR_VARIABLE, dir).env_remove("TAONET_KEY");
     command.arg("wrap").arg(workdir::of(&copies, program.workdir)?).arg(program.command);
     Ok(command)
-}
-
-/// The variables that lead a process to these nodes, each with its address and its credentials.
-pub(super) fn api_variables(nodes: impl Iterator<Item = (String, Access)>) -> Vec<(&'static str, OsString)> {
-    let (rpc, access): (Vec<String>, Vec<Access>) = nodes.unzip();
-    // One token and one certificate are enough, because all nodes of a network share them.
-    let access = access.into_iter().next().unwrap_or_default();
-
-    let mut all = vec![("TAONET_RPC", rpc.join(",").into())];
-    all.extend(access.token.map(|token| ("TAONET_TOKEN", token.into())));
-    all.extend(access.ca.map(|file| ("TAONET_CA", file.into())));
-    all.extend(access.insecure.then(|| ("TAONET_INSECURE", "true".into())));
-    all
-}
-
-/// Lets the process call `taonet` without naming its network.
-pub(super) fn name_network(command: &mut Command, network: &NetworkRecord) {
-    command.env("TAONET_NETWORK", &network.id).envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
-}
-
-/// Adds the folder of this program to `PATH`, so that a custom program can call `taonet`. If that folder belongs to a
-/// Python virtual environment, the program also finds that environment's Python.
-fn path_with(taonet: &Path, inherited: &Inherited) -> Option<OsString> {
-    let folder = std::path::absolute(taonet.parent()?).ok()?;
-    let mut all: Vec<PathBuf> = env::split_paths(inherited.get("PATH").unwrap_or_default()).collect();
-    if !all.contains(&folder) {
-        all.insert(0, folder);
-    }
-    env::join_paths(all).ok()
 }
 
 fn running_wrapper(program: Program<'_>) -> Result<Process, ApiError> {

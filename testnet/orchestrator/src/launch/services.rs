@@ -8,15 +8,13 @@
 //! 4. Services stop in the reverse order of their start, so that an API ends before its database.
 
 use super::{
-    Options, programs,
-    variables::{self, Owner},
+    Options,
+    environment::{Environment, Owner, Site},
+    programs, variables,
 };
 use crate::{
     base::{NeuronDir, Ports, Process, fingerprint, process::stop_all, stuck, unwritable},
-    disk::{
-        Inherited, NetworkRecord, NodeRecord, ServiceRecord, check_name, remove_folder, sdk, set_aside,
-        sleeps,
-    },
+    disk::{Inherited, NetworkRecord, ServiceRecord, check_name, remove_folder, set_aside},
 };
 use std::{fs, io, path::Path};
 use taonet_api::ApiError;
@@ -139,16 +137,8 @@ pub(crate) fn check_trusted(service: &ServiceRecord) -> Result<(), ApiError> {
 pub(crate) fn start(network: &mut NetworkRecord, index: usize) -> io::Result<()> {
     let service = &network.services[index];
     let inherited = Inherited::of(&network.folder())?;
-    let mut command = programs::command(network, service.as_program(), &[], &inherited)?;
-    programs::name_network(&mut command, network);
-
-    command.envs(sdk::common_environment(network, &service.name, None, &inherited));
-    command.envs(sleeps::of_service(service, &inherited)?);
-    command.env(ServiceSpec::PORT, service.port.to_string());
-    command.envs(programs::api_variables(network.nodes.iter().map(NodeRecord::api_access)));
-    for name in sdk::WALLET.into_iter().chain(["TAONET_KEY_FILE"]) {
-        command.env_remove(name);
-    }
+    let mut command = programs::command(network, service.as_program(), &inherited)?;
+    Environment::new(network, Owner::Service(service), Site::WithNetwork, &inherited).set(&mut command)?;
     variables::give(&mut command, network, Owner::Service(service), &inherited)?;
 
     let folder = service.folder();

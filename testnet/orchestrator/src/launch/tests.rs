@@ -11,7 +11,7 @@ use crate::{
         Process,
         process::{self, OwnerLock, Writers, stop_all},
     },
-    disk::{Home, NetworkRecord, NeuronRecord},
+    disk::{Home, KeyType, NetworkRecord, NeuronRecord},
     observe::node::{self, connect},
 };
 use rustix::process::Signal;
@@ -289,8 +289,13 @@ fn a_description_gives_each_neuron_its_key_subnet_and_work() {
     let all = of_setup(&setup(vec![tour("or-opt")]), false).expect("a valid description");
     let [validator, miner] = &all[..] else { panic!("{all:?}") };
     assert_eq!((validator.name.as_str(), validator.uri.as_str(), validator.netuid), ("v", "//v//hot", 1));
-    assert_eq!((validator.policy.as_deref(), validator.timeout_ms.is_some()), (Some("honest"), true));
-    let work = |neuron: &NeuronRecord| (neuron.method.clone(), neuron.policy.clone());
+    assert_eq!(
+        (validator.work.policy(), validator.work.behavior().and_then(|own| own.timeout_ms)),
+        (Some("honest"), Some(750))
+    );
+    let work = |neuron: &NeuronRecord| {
+        (neuron.work.method().map(str::to_owned), neuron.work.policy().map(str::to_owned))
+    };
     assert_eq!(work(miner), (Some("or-opt".into()), None));
     let all = of_setup(&setup(vec![tour("slow:100+offline:1..9")]), false).expect("a valid description");
     let policy = Some("two-opt+slow:100+offline:1..9".into());
@@ -302,7 +307,7 @@ fn a_custom_program_may_use_any_method() {
     let mut own = setup(vec![tour("magic")]);
     own.subnets[0].miners[0].command = Some("python miner.py".into());
     let all = of_setup(&own, false).expect("a custom program may use any method");
-    assert_eq!(all[1].program.as_deref(), Some("python miner.py"));
+    assert_eq!(all[1].work.command(), Some("python miner.py"));
 }
 
 /// The description of a network with a miner that runs `command`.
@@ -336,7 +341,7 @@ fn a_program_of_the_sdk_has_a_wallet_whose_keys_are_registered() {
     let python = format!("python3 {}", script.display());
     let owner = |uri: &str| Sr25519Keypair::from_uri(uri).expect("a URI").account();
     let (miner, genesis, hotkey) = plan("a", &python, None);
-    assert_eq!((miner.sdk, miner.hotkey.as_str()), (Some(true), &*owner("//m//hot").to_string()));
+    assert_eq!((miner.key_type, miner.hotkey.as_str()), (KeyType::Sr25519, &*owner("//m//hot").to_string()));
     let registered = &genesis.subnets[0].neurons[1];
     assert_eq!((registered.hotkey, registered.coldkey), (owner("//m//hot"), owner("//m")));
     assert!(hotkey.contains(&miner.hotkey) && !hotkey.contains("cryptoType"), "{hotkey}");
@@ -346,10 +351,14 @@ fn a_program_of_the_sdk_has_a_wallet_whose_keys_are_registered() {
     let ed25519 = account("m", KeyName::Hot).expect("a name");
     for (id, command, sdk) in [("b", python.as_str(), Some(false)), ("c", "./start.sh", None)] {
         let (miner, genesis, hotkey) = plan(id, command, sdk);
-        assert_eq!((miner.sdk, genesis.subnets[0].neurons[1].hotkey), (Some(false), ed25519), "{command}");
+        assert_eq!(
+            (miner.key_type, genesis.subnets[0].neurons[1].hotkey),
+            (KeyType::Ed25519, ed25519),
+            "{command}"
+        );
         assert!(hotkey.contains("\"cryptoType\":0"), "{hotkey}");
     }
-    assert_eq!(plan("d", "./start.sh", Some(true)).0.sdk, Some(true));
+    assert_eq!(plan("d", "./start.sh", Some(true)).0.key_type, KeyType::Sr25519);
 }
 
 #[test]
@@ -376,7 +385,7 @@ fn a_program_of_the_sdk_has_one_hotkey_everywhere() {
     let mut own = with_program("./start.sh", Some(true));
     own.subnets[0].validators[0].policy = "cabal:m".parse().expect("a policy");
     let all = Options::of(own.clone()).neurons().expect("neurons");
-    assert!(all[0].policy.as_ref().is_some_and(|policy| policy.contains(&all[1].hotkey)), "{all:?}");
+    assert!(all[0].work.policy().is_some_and(|policy| policy.contains(&all[1].hotkey)), "{all:?}");
     own.subnets.push(tour("sweep"));
     assert!(Options::of(own).check().expect_err("a conflict").contains("m-1 uses the official SDK and m-2"));
 }

@@ -8,10 +8,13 @@
 //! 3. Any other name that has no value is an error. [`check_file`] finds it before anything starts.
 //! 4. The values reach the program, but not its wrapper, which is taonet itself.
 
-use super::wrapper;
+use super::{
+    environment::{self, Environment, Owner, Site},
+    wrapper,
+};
 use crate::{
     base::request_failure,
-    disk::{Inherited, NetworkRecord, NeuronRecord, ProgramSettings, ServiceRecord, shim, user_home},
+    disk::{Inherited, NetworkRecord, NeuronRecord, ProgramSettings, shim},
     observe::{connect_to, leading_node, on_chain},
 };
 use std::{collections::BTreeSet, ffi::OsString, io, process::Command};
@@ -26,42 +29,12 @@ use taonet_simulator::{
     scenario::Document,
 };
 
-/// The variables that taonet gives to every program, to every neuron's, to a miner's, and to a service.
-const OF_ALL: &str = "HOME PATH PYTHONPATH PYTHONUNBUFFERED BT_NETWORK BT_SUBTENSOR_NETWORK BT_CHAIN_ENDPOINT \
-    BT_SUBTENSOR_CHAIN_ENDPOINT BT_LOGGING_LOGGING_DIR BT_NO_PARSE_CLI_ARGS TAONET_HOME TAONET_NETWORK TAONET_RPC \
-    TAONET_SDK_URL TAONET_SHIM TAONET_OWN_HOSTS TAONET_OWN_PORTS TAONET_REAL_WALLETS";
-const OF_NEURONS: &str = "NETUID BT_NETUID TAONET_NETUID TAONET_KEY_FILE TAONET_SCORES_FILE BT_WALLET BT_WALLET_NAME \
-    BT_WALLET_PATH BT_WALLET_HOTKEY BT_AXON_IP BT_AXON_EXTERNAL_IP BT_AXON_PORT";
-const OF_MINERS: &str = "TAONET_LISTEN";
-const OF_SERVICES: &str = ServiceSpec::PORT;
-
-/// The variables that it gives only if the network has what they stand for.
-const OPTIONAL: &str = "TAONET_QUESTIONS TAONET_MAX_SLEEP_MS";
-
 /// The Python package lists the names of a test's `env=` in this variable, with commas.
 const OF_TEST: &str = "TAONET_TEST_VARIABLES";
 
-fn is_listed(name: &str, lists: &[&str]) -> bool {
-    lists.iter().flat_map(|list| list.split(' ')).any(|listed| listed == name)
-}
-
 /// Whether a program in this role can have a variable without the file.
 fn may_get(role: Role, name: &str, inherited: &Inherited) -> bool {
-    let own: &[&str] = match role {
-        Role::Service => &[OF_SERVICES],
-        Role::Miner => &[OF_NEURONS, OF_MINERS],
-        Role::Validator => &[OF_NEURONS],
-    };
-    is_listed(name, own) || is_listed(name, &[OF_ALL, OPTIONAL]) || inherited.get(name).is_some()
-}
-
-/// Whose variables are wanted.
-#[derive(Clone, Copy)]
-pub enum Owner<'r> {
-    /// A command of `taonet run`, which gets those at the top of the file.
-    Network,
-    Service(&'r ServiceRecord),
-    Neuron(&'r NeuronRecord),
+    environment::is_for(role, name) || inherited.get(name).is_some()
 }
 
 impl Owner<'_> {
@@ -181,7 +154,7 @@ fn filled(
 
 /// Whether taonet gives this variable to some programs.
 fn is_of_some(name: &str) -> bool {
-    is_listed(name, &[OF_ALL, OF_NEURONS, OF_MINERS, OF_SERVICES, OPTIONAL])
+    [Role::Service, Role::Miner, Role::Validator].into_iter().any(|role| environment::is_for(role, name))
 }
 
 fn why_unknown(name: &str) -> String {
@@ -298,12 +271,12 @@ pub fn of(
     network: &NetworkRecord,
     owner: Owner<'_>,
     inherited: &Inherited,
-    gets: impl Fn(&str) -> Option<OsString>,
+    gets: impl Fn(&str) -> io::Result<Option<OsString>>,
 ) -> io::Result<Vec<(String, OsString)>> {
     let settings = ProgramSettings::read(network)?;
     let mut all = Tables::of(&settings, owner, &network.neurons).resolve(inherited, |part| match part {
         Part::Text(text) => Ok(Some(text.into())),
-        Part::Variable(name) => Ok(gets(name)),
+        Part::Variable(name) => gets(name).map_err(|error| error.to_string()),
         Part::Member(reference) => fact(network, reference).map(|value| Some(value.into())),
     })?;
 
@@ -319,7 +292,7 @@ pub(crate) fn check(network: &NetworkRecord, owner: Owner<'_>) -> Result<(), Api
     let Some(role) = owner.role().filter(|_| !runs_nothing) else { return Ok(()) };
 
     let inherited = Inherited::of(&network.folder()).map_err(unreadable)?;
-    match of(network, owner, &inherited, |name| may_get(role, name, &inherited).then(OsString::new)) {
+    match of(network, owner, &inherited, |name| Ok(may_get(role, name, &inherited).then(OsString::new))) {
         Err(error) if error.kind() == io::ErrorKind::InvalidInput => Err(ApiError::invalid(
             error,
             "Correct `env` in the network file, or give the network what it names.",
@@ -336,17 +309,16 @@ pub(crate) fn give(
     inherited: &Inherited,
 ) -> io::Result<()> {
     inherited.pass_on(command);
-    let program = match owner {
-        Owner::Service(service) => Some(service.as_program()),
-        Owner::Neuron(neuron) => neuron.as_program(),
-        Owner::Network => None,
-    };
-    let Some(program) = program else { return Ok(()) };
+    if matches!(owner, Owner::Neuron(neuron) if !neuron.runs_program()) {
+        return Ok(());
+    }
 
     let gets = |name: &str| match name {
-        // The wrapper itself sets this for the program.
-        "HOME" => Some(user_home::of(&network.dir.join(program.name)).into()),
-        _ => command.get_envs().find(|(own, _)| *own == name)?.1.map(Into::into),
+        // The wrapper has another home than the program.
+        environment::HOME => Environment::new(network, owner, Site::WithNetwork, inherited).get(name),
+        _ => {
+            Ok(command.get_envs().find(|(own, _)| *own == name).and_then(|(_, value)| value.map(Into::into)))
+        }
     };
     for (name, value) in of(network, owner, inherited, gets)? {
         command.env(format!("{}{name}", wrapper::FOR_PROGRAM), value);

@@ -4,10 +4,7 @@ use crate::{
     base::{Screen, system_failure, unwritable},
     control::waits::services::until_ready,
     disk::{NetworkRecord, isolation},
-    launch::{
-        services,
-        variables::{self, Owner},
-    },
+    launch::{environment::Owner, services, variables},
 };
 use taonet_api::ApiError;
 

@@ -137,7 +137,7 @@ pub(crate) async fn start_with(
 
         // Starting the services also prepares the files of all programs.
         start_ended(record, true, screen).await.map_err(|error| failure::with_kept_logs(record, error))?;
-        if record.services.is_empty() && record.neurons.iter().any(isolation::runs_program) {
+        if record.services.is_empty() && record.neurons.iter().any(NeuronRecord::runs_program) {
             isolation::prepare(record)?;
         }
         variables::look_up_uids(record).await?;

@@ -14,8 +14,8 @@
 use crate::{
     base::{NetworkDir, Ports, key, unwritable},
     disk::{
-        AccountRecord, Held, NetworkRecord, NeuronRecord, NodeRecord, Quorum, SCHEMA, check_name, names,
-        seats::Vacancy,
+        AccountRecord, Behavior, Held, KeyType, NetworkRecord, NeuronRecord, NodeRecord, Quorum, SCHEMA,
+        Work, check_name, names, seats::Vacancy,
     },
     launch::{
         MAX_NODES, Options, neurons,
@@ -70,33 +70,21 @@ struct SavedNeuron {
     netuid: u16,
     uri: String,
     coldkey_uri: String,
-    sdk: Option<bool>,
+    sdk: KeyType,
     sdk_coldkey: bool,
     is_built_in: bool,
     is_awaited: bool,
-    method: Option<String>,
-    policy: Option<String>,
-    timeout_ms: Option<u64>,
+    #[serde(flatten)]
+    behavior: Behavior,
     questions: Option<String>,
 }
 
 impl SavedNeuron {
     fn of(neuron: &NeuronRecord) -> Result<SavedNeuron, ApiError> {
-        let NeuronRecord {
-            name,
-            role,
-            netuid,
-            uri,
-            coldkey_uri,
-            sdk,
-            sdk_coldkey,
-            method,
-            policy,
-            timeout_ms,
-            ..
-        } = neuron.clone();
+        let NeuronRecord { name, role, netuid, uri, coldkey_uri, key_type: sdk, sdk_coldkey, work, .. } =
+            neuron.clone();
 
-        let is_built_in = neuron.program.is_none();
+        let is_built_in = neuron.is_built_in();
         let is_awaited = !neuron.folder().not_awaited().is_set();
         let questions = assignment::questions(neuron)?;
         Ok(SavedNeuron {
@@ -109,9 +97,7 @@ impl SavedNeuron {
             sdk_coldkey,
             is_built_in,
             is_awaited,
-            method,
-            policy,
-            timeout_ms,
+            behavior: work.behavior().cloned().unwrap_or_default(),
             questions,
         })
     }
@@ -121,16 +107,13 @@ impl SavedNeuron {
         let role = NeuronRole::named(&self.role)
             .ok_or_else(|| format!("{} is neither a miner nor a validator", self.name))?;
 
-        let key = key::of_uri(&self.uri, self.sdk == Some(true)).map_err(|error| error.to_string())?;
+        let key = key::of_uri(&self.uri, self.sdk == KeyType::Sr25519).map_err(|error| error.to_string())?;
         Ok(NeuronRecord {
             hotkey: key.account.to_string(),
-            sdk: self.sdk,
+            key_type: self.sdk,
             sdk_coldkey: self.sdk_coldkey,
-            // A custom program becomes the empty command: the neuron keeps its keys, but runs nothing.
-            program: (!self.is_built_in).then(String::new),
-            method: self.method.clone(),
-            policy: self.policy.clone(),
-            timeout_ms: self.timeout_ms,
+            // The neuron of a custom program keeps its keys, but runs nothing.
+            work: if self.is_built_in { Work::BuiltIn(self.behavior.clone()) } else { Work::Idle },
             questions: self.questions.clone(),
             ..neurons::neuron(&self.name, (self.uri.clone(), self.coldkey_uri.clone()), self.netuid, role)?
         })

@@ -87,8 +87,8 @@ pub fn check(checked: &Checked) -> Result<(), HarnessError> {
     check_backend(checked)?;
     scenario::read::lints::check_folders(&checked.file)?;
 
-    let options = Options { held: true, ..Options::of(checked.scenario.setup()) };
-    variables::check_file(&checked.file, &checked.scenario.setup(), &Inherited::of_caller())?;
+    let options = Options { held: true, ..Options::of(checked.scenario.setup.clone()) };
+    variables::check_file(&checked.file, &checked.scenario.setup, &Inherited::of_caller())?;
     options.check_processes().map_err(HarnessError::backend)?;
     options.check_count().map_err(HarnessError::backend)
 }
@@ -181,7 +181,7 @@ impl ProcessBackend {
     ) -> Result<ProcessBackend, HarnessError> {
         let runtime = Builder::new_current_thread().enable_all().build().map_err(HarnessError::backend)?;
         let executor = Executor { runtime, is_interrupted };
-        let setup = sdk::declared(scenario.setup(), folder);
+        let setup = sdk::declared(scenario.setup.clone(), folder);
         let chain = RemoteChain::new(setup.clone())?;
 
         // The network starts held, so that it makes no block until the scenario asks for one.
@@ -190,7 +190,7 @@ impl ProcessBackend {
             .unless_interrupted(start_temporary(&Home::find(), &options))?
             .map_err(HarnessError::backend)?;
 
-        let links = Faults::uniform(scenario.seed, nodes.len(), &change(&scenario.network.link));
+        let links = Faults::uniform(scenario.setup.seed, nodes.len(), &change(&scenario.setup.network.link));
         let mines_early = options.allows_early_blocks()
             && !scenario.needs_network()
             && pace::has_sdk_programs(&network.record);

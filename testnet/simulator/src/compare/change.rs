@@ -116,9 +116,9 @@ impl Variant {
     /// Returns a copy of the scenario with this variant's runtime and settings.
     pub(super) fn of_scenario(&self, checked: &Checked) -> Result<Checked, HarnessError> {
         let mut changed = checked.clone();
-        changed.scenario.set_setup(checked.scenario.setup().with_runtime(self.runtime));
-        let network = &mut changed.scenario.network.params;
-        let subnets = &mut changed.scenario.subnets;
+        changed.scenario.setup = changed.scenario.setup.with_runtime(self.runtime);
+        let network = &mut changed.scenario.setup.network.params;
+        let subnets = &mut changed.scenario.setup.subnets;
 
         self.check()?;
         for setting in &self.settings {
@@ -147,7 +147,7 @@ impl Variant {
         }
 
         // Building the genesis checks the changed parameters.
-        changed.scenario.setup().genesis()?;
+        changed.scenario.setup.genesis()?;
         Ok(changed)
     }
 

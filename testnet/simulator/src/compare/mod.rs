@@ -76,7 +76,7 @@ pub fn scenario(
 
     // Warn about what makes the numbers less reliable.
     let backend = checked.scenario.on;
-    let revision = checked.scenario.setup().revision()?;
+    let revision = checked.scenario.setup.revision()?;
     if backend == BackendKind::Processes
         || backend == BackendKind::Cluster && !revision.has(Correction::SeededDraws)
     {
@@ -117,7 +117,7 @@ fn run_scenario(
         BackendKind::Cluster | BackendKind::Processes => start(checked)?,
     };
 
-    let setup = checked.scenario.setup();
+    let setup = checked.scenario.setup.clone();
     let view = backend.view()?;
     let names =
         setup.participants().into_iter().filter_map(|name| Some((view.account(name).ok()?, name.to_owned())));

@@ -68,7 +68,7 @@ pub(super) fn max_sleep<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Dur
     SubnetSpec::read_max_sleep(&duration_text(from)?).map(Some).map_err(de::Error::custom)
 }
 
-pub(crate) fn start_timeout<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Duration>, D::Error> {
+pub(super) fn start_timeout<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Duration>, D::Error> {
     match values::millis(&duration_text(from)?, None).map_err(de::Error::custom)? {
         0 => Err(de::Error::custom("no program is ready at once; use a time such as \"5min\"")),
         millis => Ok(Some(Duration::from_millis(millis))),

@@ -35,10 +35,11 @@ mod refusal;
 mod roster;
 mod runtime;
 pub mod sellers;
+pub mod top_level;
 
 pub use defaults::Defaults;
+pub(crate) use forms::as_text;
 pub use forms::{Count, is_like_path};
-pub(crate) use forms::{as_text, start_timeout};
 pub use market::{Market, MarketSpec, Share};
 pub use presets::{Preset, SDK_SLOT_MS, SDK_TEMPO};
 pub use programs::{ProgramSpec, Role, ServiceSpec};

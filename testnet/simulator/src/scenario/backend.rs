@@ -117,7 +117,7 @@ impl SimBackend {
             return Err(HarnessError::Backend(NO_NETWORK.to_owned()));
         }
 
-        let sim = Sim::drawing_from(scenario.setup(), &Default::default(), draws)?;
+        let sim = Sim::drawing_from(scenario.setup.clone(), &Default::default(), draws)?;
         Ok(SimBackend { started: sim.time(), sim })
     }
 }
@@ -189,10 +189,10 @@ impl ClusterBackend {
     /// # Errors
     /// If the scenario describes an invalid network.
     pub(crate) fn new(scenario: &Scenario) -> Result<ClusterBackend, HarnessError> {
-        let link = or_calm(scenario.network.link);
-        let builder = Builder::from(scenario.setup()).cluster();
+        let link = or_calm(scenario.setup.network.link);
+        let builder = Builder::from(scenario.setup.clone()).cluster();
         let cluster = builder.build()?;
-        let names = (0..scenario.network.authorities).map(|index| format!("n{index}")).collect();
+        let names = (0..scenario.setup.network.authorities).map(|index| format!("n{index}")).collect();
         Ok(ClusterBackend { started: cluster.time(), cluster, names, link })
     }
 

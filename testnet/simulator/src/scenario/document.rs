@@ -5,7 +5,10 @@
 //! text (`read/syntax.rs`), where an error also finds its line.
 
 use crate::{
-    network_file::Defaults,
+    network_file::{
+        Defaults,
+        top_level::{Concern, Shape, TopLevelKey},
+    },
     old_files::{self, Renamed},
     scenario::pasted,
 };
@@ -109,7 +112,9 @@ impl Document {
     /// The values without those that only concern how a program starts, which a restart can apply.
     pub fn without_program_settings(&self) -> String {
         let mut values = self.values.clone();
-        values.retain(|key, _| key != "env" && key != "start_timeout");
+        // A restart cannot add or remove the entries of a list.
+        let is_applied = |key: &TopLevelKey| key.concern == Concern::Programs && key.shape != Shape::List;
+        values.retain(|name, _| !TopLevelKey::named(name).is_some_and(is_applied));
         for service in entries(&mut values, "service") {
             service.retain(|key, _| key == "name");
         }

@@ -33,9 +33,7 @@
 use super::{document::Document, expr::Expr};
 use crate::{
     HarnessError,
-    network_file::{
-        AccountSpec, NetworkSettings, NetworkSpec, ServiceSpec, SubnetSpec, as_text, env::Env, start_timeout,
-    },
+    network_file::{NetworkSpec, as_text},
     sim::Link,
 };
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -64,38 +62,15 @@ pub struct Scenario {
     /// A short description.
     #[serde(default)]
     pub about: String,
-    /// The seed of all randomness.
-    #[serde(default)]
-    pub seed: u64,
-    /// Whether programs get an empty home and a copy of the project.
-    pub isolate: Option<bool>,
-    /// The real files and folders that isolated programs may read and change.
-    #[serde(default)]
-    pub share: Vec<String>,
-    /// Variables for all programs.
-    #[serde(default)]
-    pub env: Env,
-    /// How long a program may take to get ready.
-    #[serde(default, deserialize_with = "start_timeout")]
-    pub start_timeout: Option<std::time::Duration>,
+    /// The network under test. The file has its keys beside the scenario's own.
+    #[serde(skip)]
+    pub setup: NetworkSpec,
     /// The backend, unless the command line chooses another one. If a neuron is a custom program, the default is
     /// `processes`.
     #[serde(default)]
     pub on: BackendKind,
-    /// The nodes and their links.
-    #[serde(default)]
-    pub network: NetworkSettings,
     /// The duration.
     pub time: Duration,
-    /// Additional funded accounts. Neurons are funded automatically.
-    #[serde(default, rename = "account")]
-    pub accounts: Vec<AccountSpec>,
-    /// The programs that are no neurons. Only processes run them.
-    #[serde(default, rename = "service")]
-    pub services: Vec<ServiceSpec>,
-    /// The subnets.
-    #[serde(default, rename = "subnet")]
-    pub subnets: Vec<SubnetSpec>,
     /// The actions and their times.
     #[serde(default, rename = "at")]
     pub actions: Vec<ScheduledAction>,
@@ -275,42 +250,10 @@ fn amounts<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, Tao>, 
 }
 
 impl Scenario {
-    /// The network under test.
-    pub fn setup(&self) -> NetworkSpec {
-        let accounts = self.accounts.clone();
-        let subnets = self.subnets.clone();
-        NetworkSpec {
-            seed: self.seed,
-            isolate: self.isolate,
-            share: self.share.clone(),
-            env: self.env.clone(),
-            start_timeout: self.start_timeout,
-            services: self.services.clone(),
-            network: self.network.clone(),
-            accounts,
-            subnets,
-        }
-    }
-
-    /// Replaces the network under test.
-    pub fn set_setup(&mut self, setup: NetworkSpec) {
-        let NetworkSpec { seed, isolate, share, env, start_timeout, network, accounts, services, subnets } =
-            setup;
-        self.seed = seed;
-        self.isolate = isolate;
-        self.share = share;
-        self.env = env;
-        self.start_timeout = start_timeout;
-        self.services = services;
-        self.network = network;
-        self.accounts = accounts;
-        self.subnets = subnets;
-    }
-
     /// Whether the scenario needs links or several nodes.
     pub fn needs_network(&self) -> bool {
         let has_faults = self.actions.iter().any(|scheduled| scheduled.action.is_fault());
-        has_faults || self.network.link != Link::default()
+        has_faults || self.setup.network.link != Link::default()
     }
 }
 

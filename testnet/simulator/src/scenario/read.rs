@@ -22,6 +22,7 @@
 //!
 //! A *dump* is a pasted list of a real subnet's hyperparameters.
 
+mod halves;
 pub mod lints;
 mod places;
 mod programs;
@@ -41,10 +42,14 @@ use super::{
 };
 use crate::{
     harness::HarnessError,
-    network_file::{Defaults, NetworkSpec, SubnetSpec},
+    network_file::{
+        Defaults, NetworkSpec, SubnetSpec,
+        top_level::{Concern, Shape, TOP_LEVEL, TopLevelKey},
+    },
     old_files,
     sim::Link,
 };
+use halves::Half;
 use places::{At, Invalid, Valid, invalid, located};
 use syntax::{check_syntax, deserialize};
 use taonet_chain::{
@@ -95,12 +100,6 @@ pub fn read(text: &str) -> Result<Checked, HarnessError> {
 pub fn read_setup(text: &str) -> Result<NetworkSpec, HarnessError> {
     Document::new(text).setup()
 }
-
-/// The tables that describe a network.
-const NETWORK_TABLES: [&str; 5] = ["network", "account", "subnet", "service", "env"];
-
-/// The other keys that a scenario takes from its network file, besides `isolate`.
-const INHERITED_KEYS: [&str; 2] = ["share", "start_timeout"];
 
 impl Document {
     /// Reads a scenario.
@@ -155,9 +154,12 @@ impl Document {
         let mut tables = self.values().clone();
         runtime::move_to_network(&mut tables);
         tables.retain(|_, value| !value.as_array().is_some_and(Vec::is_empty));
+
+        // A scenario has its own seed, and `Document::joined` adds `isolate`.
+        let is_inherited = |key: &TopLevelKey| key.shape == Shape::Value && key.concern != Concern::Chain;
         let mut keys = tables.clone();
-        keys.retain(|key, _| INHERITED_KEYS.contains(&key));
-        tables.retain(|key, _| NETWORK_TABLES.contains(&key));
+        keys.retain(|name, _| TopLevelKey::named(name).is_some_and(is_inherited) && name != "isolate");
+        tables.retain(|name, _| TopLevelKey::named(name).is_some_and(|key| key.shape != Shape::Value));
         Ok(NetworkTables { tables, isolate, keys })
     }
 
@@ -181,7 +183,8 @@ impl Document {
     /// # Errors
     /// The scenario has network tables of its own.
     pub fn with_network(&self, tables: NetworkTables) -> Result<Document, HarnessError> {
-        if let Some(key) = NETWORK_TABLES.into_iter().find(|key| self.values().contains_key(*key)) {
+        let mut names = TOP_LEVEL.iter().filter(|key| key.shape != Shape::Value).map(|key| key.name);
+        if let Some(key) = names.find(|key| self.values().contains_key(*key)) {
             let sentence = format!("`setup` points to a network file; move `{key}` into that file");
             return Err(HarnessError::at_value(self.text(), key, sentence));
         }
@@ -191,20 +194,20 @@ impl Document {
 
 /// Reads and checks a scenario as it is written, without its `fails_if` change.
 fn read_unchanged(file: &Document) -> Result<Checked, HarnessError> {
-    let mut scenario: Scenario = deserialize(file)?;
-    let setup = completed(file, scenario.setup())?;
-    scenario.set_setup(setup.clone());
+    let mut scenario = deserialize::<Half<Scenario, false>>(file)?.0;
+    scenario.setup = completed(file, deserialize::<Half<NetworkSpec, true>>(file)?.0)?;
     for plot in &mut scenario.report.plots {
         plot.get_mut().make_ascii_lowercase();
     }
 
     // Only real processes can run custom programs, so that backend is their default.
-    if setup.has_programs() && !file.values().contains_key("on") {
+    if scenario.setup.has_programs() && !file.values().contains_key("on") {
         scenario.on = BackendKind::Processes;
     }
 
-    let expressions = located(file, check_names(file, &scenario, &setup))?;
-    located(file, check_network(&setup).and_then(|()| check_duration(&scenario, &setup)))?;
+    let setup = &scenario.setup;
+    let expressions = located(file, check_names(file, &scenario, setup))?;
+    located(file, check_network(setup).and_then(|()| check_duration(&scenario, setup)))?;
     Ok(Checked { scenario, expressions, file: file.clone() })
 }
 
@@ -212,7 +215,7 @@ fn read_unchanged(file: &Document) -> Result<Checked, HarnessError> {
 fn read_network(file: &Document) -> Result<NetworkSpec, HarnessError> {
     check_syntax(file)?;
     if file.is_scenario() {
-        return Ok(read_unchanged(file)?.scenario.setup());
+        return Ok(read_unchanged(file)?.scenario.setup);
     }
 
     let setup = completed(file, deserialize(file)?)?;
@@ -596,13 +599,13 @@ fn check_duration(scenario: &Scenario, setup: &NetworkSpec) -> Valid {
 /// Checks again that a scenario can reach its end, for a caller that has changed the scenario after reading it.
 pub(crate) fn check_length(scenario: &Scenario) -> Result<(), HarnessError> {
     let Until::Epochs(epochs) = scenario.time.until else { return Ok(()) };
-    check_epochs(scenario, &scenario.setup(), epochs).map_err(|Invalid(_, why)| HarnessError::TooLarge(why))
+    check_epochs(scenario, &scenario.setup, epochs).map_err(|Invalid(_, why)| HarnessError::TooLarge(why))
 }
 
 /// Checks that the first subnet can run this number of epochs within [`MAX_BLOCKS`]. The check is skipped if an action
 /// changes a tempo or dissolves that subnet.
 fn check_epochs(scenario: &Scenario, setup: &NetworkSpec, epochs: u64) -> Valid {
-    let Some(first) = scenario.subnets.first() else {
+    let Some(first) = setup.subnets.first() else {
         return invalid("time.until", "cannot count `epochs` without a subnet; add one, or use `blocks`");
     };
     let changes_tempo = scenario.actions.iter().any(|scheduled| match &scheduled.action {
@@ -658,16 +661,16 @@ fn check_set_param(action: &Action, path: &str, defaults: Defaults) -> Valid {
 /// The error points to the first unsupported part of the scenario, and suggests a backend that supports it.
 pub fn check_backend(checked: &Checked) -> Result<(), HarnessError> {
     let scenario = &checked.scenario;
-    let setup = checked.scenario.setup();
+    let setup = &scenario.setup;
     let valid = match scenario.on {
-        BackendKind::Sim => check_no_faults(scenario).and_then(|()| check_no_programs(&setup)),
-        BackendKind::Cluster => check_no_programs(&setup),
-        BackendKind::Processes => check_nodes(&setup, "; run the scenario with `--on cluster`"),
+        BackendKind::Sim => check_no_faults(scenario).and_then(|()| check_no_programs(setup)),
+        BackendKind::Cluster => check_no_programs(setup),
+        BackendKind::Processes => check_nodes(setup, "; run the scenario with `--on cluster`"),
     };
 
     let hint = if scenario.on == BackendKind::Processes { OR_COMMAND } else { "" };
-    let valid = valid.and_then(|()| check_miners_can_answer(&setup));
-    located(&checked.file, valid.and_then(|()| check_methods(&setup, hint)))
+    let valid = valid.and_then(|()| check_miners_can_answer(setup));
+    located(&checked.file, valid.and_then(|()| check_methods(setup, hint)))
 }
 
 /// Checks that no built-in miner gets custom questions.
@@ -686,7 +689,7 @@ fn check_no_faults(scenario: &Scenario) -> Valid {
         return invalid(format!("at.{index}.do"), NO_NETWORK);
     }
 
-    if scenario.network.link == Link::default() { Ok(()) } else { invalid("network.link", NO_NETWORK) }
+    if scenario.setup.network.link == Link::default() { Ok(()) } else { invalid("network.link", NO_NETWORK) }
 }
 
 /// Checks that no neuron runs a command, which a simulation cannot do.
@@ -719,7 +722,7 @@ fn check_no_programs(setup: &NetworkSpec) -> Valid {
 /// The first link that `check` rejects, with its place in the file.
 pub fn check_links(checked: &Checked, check: fn(&Link) -> Result<(), String>) -> Result<(), HarnessError> {
     let at = |path: &str, link| located(&checked.file, check(link).or_else(|error| invalid(path, error)));
-    at("network.link", &checked.scenario.network.link)?;
+    at("network.link", &checked.scenario.setup.network.link)?;
 
     for (index, scheduled) in checked.scenario.actions.iter().enumerate() {
         if let Action::Link { link, .. } = &scheduled.action {

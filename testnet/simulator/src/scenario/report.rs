@@ -74,7 +74,7 @@ impl<'a> Page<'a> {
     /// The page of a run.
     pub fn new(scenario: &'a Scenario, report: &'a Report) -> Page<'a> {
         let mut participants = BTreeMap::new();
-        for subnet in &scenario.subnets {
+        for subnet in &scenario.setup.subnets {
             for validator in &subnet.validators {
                 participants.insert(
                     &validator.name,

@@ -244,7 +244,7 @@ impl<'a> Run<'a> {
         Ok(Report {
             scenario: self.checked.scenario.name.get_ref().clone(),
             layer: backend.layer(),
-            seed: self.checked.scenario.seed,
+            seed: self.checked.scenario.setup.seed,
             height,
             root: backend.root(),
             findings: self.results,

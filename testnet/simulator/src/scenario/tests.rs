@@ -60,7 +60,7 @@ about = "Then both work alike."
 fn a_scenario_is_parsed_into_its_parts() {
     let checked = read(GOOD).expect("the file is valid");
     let scenario = &checked.scenario;
-    let setup = scenario.setup();
+    let setup = &scenario.setup;
     assert_eq!((setup.network.authorities, setup.seed, setup.subnets.len()), (3, 7, 1));
     assert_eq!(setup.subnets[0].miners[1].policy.to_string(), "sweep");
     assert_eq!(scenario.assertions.iter().map(|a| a.when).collect::<Vec<_>>(), [When::End, When::EveryBlock]);
@@ -72,7 +72,7 @@ fn transferred_stake_goes_to_the_owner_of_the_receiver() {
     let transfer = r#"{ transfer-stake = { from = "val-a", to = "poor", alpha = "1" } }"#;
     let text = GOOD.replace(r#""heal""#, transfer).replace(r#""sweep""#, r#""sweep", coldkey = "good""#);
     let scenario = read(&text).expect("the file is valid").scenario;
-    let calls = CallBuilder::new(&scenario.setup()).of_action(&scenario.actions[1].action).expect("a call");
+    let calls = CallBuilder::new(&scenario.setup).of_action(&scenario.actions[1].action).expect("a call");
     let [(_, Call::TransferStake { destination_coldkey, .. }, _)] = &calls[..] else { panic!("{calls:?}") };
     assert_eq!(*destination_coldkey, keys::cold("good").expect("a name"));
 }
@@ -90,7 +90,7 @@ fn stand_is_an_alias_of_join_authorities() {
 fn the_change_that_must_make_it_fail_is_applied() {
     let checked = read(GOOD).expect("the file is valid");
     let broken = broken(&checked).expect("the file has `fails_if`").expect("the change is valid");
-    assert_eq!(broken.scenario.setup().subnets[0].miners[1].policy.to_string(), "two-opt");
+    assert_eq!(broken.scenario.setup.subnets[0].miners[1].policy.to_string(), "two-opt");
     let table = [
         ("subnet.0.miners.1.policy", "subnet.9.miners.1.policy"),
         ("subnet.0.miners.1.policy", "subnet.0.name.1"),
@@ -114,6 +114,7 @@ fn errors_have_a_position_and_the_right_name() {
     let table = [
         ("tempo = 20", "tmepo = 20", "line 14, column 1: unknown field `tmepo`", "did you mean `tempo`?"),
         ("[time]", "[tiem]", "line 9, column 2: unknown field `tiem`", "did you mean `time`?"),
+        ("seed = 7", "seeds = 7", "line 4, column 1: unknown field `seeds`", "did you mean `seed`?"),
         ("epochs = 3", "epoch = 3", "line 10, column 11: unknown variant `epoch`", "did you mean `epochs`?"),
         ("schema = 1", "schema = 2", "line 1, column 10: this version of taonet only supports schema 1", ""),
         ("\"two-honest\"", "\"Two Honest\"", "line 2, column 8: a scenario's name is", ""),
@@ -224,7 +225,7 @@ fn errors_in_a_description_have_a_position() {
     const SETUP: &str = "[network]\nauthorities = 1\n[[subnet]]\nname = \"mine\"\ntempo = 20\n\
                          miners = [{ name = \"good\", policy = \"or-opt\" }]\n";
     read_setup(SETUP).expect("the file is valid");
-    assert_eq!(read_setup(GOOD), read(GOOD).map(|checked| checked.scenario.setup()));
+    assert_eq!(read_setup(GOOD), read(GOOD).map(|checked| checked.scenario.setup));
     let table = [
         ("tempo", "tmepo", "line 5, column 1: unknown field", "`tempo`?"),
         ("authorities = 1", "authorities = 0", "line 2, column 15: cannot produce blocks with 0", "1 to 128"),

@@ -306,7 +306,7 @@ async fn check_question_without_gap(client: &Client, netuid: u16, names: &Names)
     let known = neurons.iter().filter(|neuron| {
         neuron.netuid == netuid && serving.iter().any(|serves| serves.hotkey == neuron.hotkey)
     });
-    let methods = Vec::from_iter(known.map(|neuron| neuron.method.as_deref().unwrap_or_default()));
+    let methods = Vec::from_iter(known.map(|neuron| neuron.work.method().unwrap_or_default()));
     let (_, built_in) = AnyTask::methods_of("text");
     if serving.is_empty() || !methods.iter().all(|method| built_in.contains(method)) {
         return Ok(());

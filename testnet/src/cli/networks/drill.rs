@@ -163,10 +163,8 @@ impl DrillCommand {
         let neurons = neurons.map_err(|what| wrong(what, ""))?;
 
         // Only a validator that runs the user's own program can be drilled.
-        let candidates: Vec<_> = neurons
-            .iter()
-            .filter(|neuron| neuron.is_validator() && neuron.program.is_some() && !neuron.is_idle())
-            .collect();
+        let candidates: Vec<_> =
+            neurons.iter().filter(|neuron| neuron.is_validator() && neuron.runs_program()).collect();
         let names = Vec::from_iter(candidates.iter().map(|candidate| candidate.name.as_str())).join(" ");
         let hint = format!("Specify one of: {names}");
         let validator = match (&self.validator, &candidates[..]) {

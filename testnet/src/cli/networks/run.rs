@@ -1,9 +1,8 @@
 //! `taonet run`: starts a program of the user in the environment of a running network.
 //!
-//! The environment makes a program that uses the official SDK talk to this network. Its parts come from
-//! `disk`: `sdk` gives the SDK's own variables for the endpoint and a neuron's wallet, and `shim` adds the
-//! Python code that makes the SDK's timelocks work on this chain. A neuron is *idle* if it has a wallet and no program,
-//! so that the user can run one for it with `--neuron`.
+//! The environment makes a program that uses the official SDK talk to this network. `launch/environment.rs` says
+//! which variables it has. A neuron is *idle* if it has a wallet and no program, so that the user can run one for it
+//! with `--neuron`.
 
 use crate::cli::{
     input::lookup,
@@ -22,11 +21,13 @@ use taonet_orchestrator::{
     disk::{
         Inherited, NetworkRecord, NeuronRecord,
         isolation::{self, common_home, settings},
-        proxy, sdk, shim, user_home,
+        proxy, user_home,
     },
     launch::{
-        self, neuron_ports,
-        variables::{Owner, look_up_uids},
+        self,
+        environment::{Environment, Owner, SDK_URL, Site},
+        neuron_ports,
+        variables::look_up_uids,
     },
     lifecycle::accept_loopback,
 };
@@ -83,14 +84,8 @@ impl Run {
                 Output::from(global).note("the localnet now accepts axons at 127.0.0.1; mainnet does not");
             }
         } else if network.is_localnet_command() || network.preset == Preset::Mainnet.name() {
-            let address = std::env::var_os(EXTERNAL_IP).unwrap_or_else(|| {
-if std::net::UdpSocket::bind((OTHER_LOOPBACK, 0)).is_err() {
-Output::from(global).warn(format!(
-                        "warning: miners will publish {OTHER_LOOPBACK}, which is unreachable on this computer. On \
-                         macOS, run `sudo ifconfig lo0 alias {OTHER_LOOPBACK}`, or set {EXTERNAL_IP} to your address"
-                    ));
-}
-OTHER_LOOPBACK.into() });
+            let address =
+                std::env::var_os(EXTERNAL_IP).unwrap_or_else(|| other_loopback(Output::from(global)));
             variables.entry(EXTERNAL_IP.to_owned()).or_insert(address);
         }
 
@@ -126,6 +121,17 @@ OTHER_LOOPBACK.into() });
     }
 }
 
+/// The address that miners publish where the rules refuse 127.0.0.1.
+fn other_loopback(output: Output) -> OsString {
+    if std::net::UdpSocket::bind((OTHER_LOOPBACK, 0)).is_err() {
+        output.warn(format!(
+            "warning: miners will publish {OTHER_LOOPBACK}, which is unreachable on this computer. On macOS, run \
+             `sudo ifconfig lo0 alias {OTHER_LOOPBACK}`, or set {EXTERNAL_IP} to your address"
+        ));
+    }
+    OTHER_LOOPBACK.into()
+}
+
 /// Gives the command that will replace this process the home of the network's programs, or that of one neuron.
 fn set_home(
     command: &mut Command,
@@ -151,37 +157,29 @@ fn set_home(
 /// The environment that connects a program to the network. With `neuron`, it also names that neuron's wallet.
 fn variables(network: &NetworkRecord, neuron: Option<&str>) -> Result<BTreeMap<String, OsString>, CliError> {
     let inherited = Inherited::of_caller();
-    let shim = shim::environment(network, &network.neurons, &inherited)
-        .map_err(|error| system("failed to write the shim", &error))?;
-    let url = shim.iter().find(|(name, _)| *name == shim::URL).map(|(_, url)| url.clone());
+    let failed = |error| system("failed to write the shim", &error);
+    let environment = |owner| Environment::new(network, owner, Site::UsersShell, &inherited);
 
     // Without an endpoint, the SDK would connect to mainnet.
-    let url = match url {
-        Some(url) if network.is_running() => url,
-        _ => {
-            let message = format!("{} is not running, or has no SDK endpoint", network.id);
-            let other_way = "If the program starts its own chain, run: PYTHONPATH=$(taonet shim) COMMAND";
-            return Err(CliError::new(message, &format!("{} {other_way}", network.how_to_resume())));
-        }
-    };
+    if environment(Owner::Network).get(SDK_URL).map_err(failed)?.is_none() || !network.is_running() {
+        let message = format!("{} is not running, or has no SDK endpoint", network.id);
+        let other_way = "If the program starts its own chain, run: PYTHONPATH=$(taonet shim) COMMAND";
+        return Err(CliError::new(message, &format!("{} {other_way}", network.how_to_resume())));
+    }
 
-    let of_sdk = match neuron {
-        None => sdk::ENDPOINTS.map(|name| (name, url.clone())).into(),
-        Some(name) => {
-            let mut with_wallet = network.neurons.iter().filter(|neuron| neuron.program.is_some());
-            let neuron = with_wallet.find(|neuron| neuron.name == name).ok_or_else(|| {
-                let message = format!("{} has no neuron `{name}` with a wallet", network.id);
-                CliError::usage(
-                    message,
-                    "To give a neuron a wallet, set `command = false` for it in the network file.",
-                )
-            })?;
-            sdk::environment(network, neuron, &inherited)
-        }
+    let with_wallet = |name: &str| {
+        let neuron = network.neurons.iter().find(|neuron| neuron.name == name && !neuron.is_built_in());
+        neuron.map(Owner::Neuron).ok_or_else(|| {
+            let message = format!("{} has no neuron `{name}` with a wallet", network.id);
+            CliError::usage(
+                message,
+                "To give a neuron a wallet, set `command = false` for it in the network file.",
+            )
+        })
     };
+    let own = environment(neuron.map_or(Ok(Owner::Network), with_wallet)?).all().map_err(failed)?;
 
-    let all = shim.into_iter().chain(of_sdk).chain(proxy::environment(network, &inherited));
-    let all = all.chain([("TAONET_NETWORK", network.id.clone().into())]);
+    let all = own.into_iter().chain(proxy::environment(network, &inherited));
     Ok(all.map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
@@ -194,11 +192,16 @@ fn variables_of_file(
     let of_up = Inherited::of(&network.folder());
     let of_up = of_up.map_err(|error| system("failed to read the network's folder", &error))?;
 
-    // A value may name a variable that only `up` had.
+    let owner = neuron.map_or(Owner::Network, Owner::Neuron);
+    let of_caller = Inherited::of_caller();
+    let of_taonet = Environment::new(network, owner, Site::UsersShell, &of_caller);
+
+    // A value may name any variable that the neuron's program would get, also one that only `up` had.
     let gets = |name: &str| {
-        own.get(name).cloned().or_else(|| std::env::var_os(name)).or_else(|| of_up.get(name).map(Into::into))
+        let inherited = of_caller.get(name).or_else(|| of_up.get(name)).map(OsString::from);
+        Ok(own.get(name).cloned().or(of_taonet.get(name)?).or(inherited))
     };
-    let set = launch::variables::of(network, neuron.map_or(Owner::Network, Owner::Neuron), &of_up, gets);
+    let set = launch::variables::of(network, owner, &of_up, gets);
     set.map_err(|error| {
         CliError::new(error, "Correct `env` in the network file, and restart a program to apply it.")
     })

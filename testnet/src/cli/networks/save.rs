@@ -54,7 +54,7 @@ impl Save {
         value["file"] = json!(file);
         value["left_out"] = json!(left_out);
 
-        let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some() && !neuron.is_idle());
+        let has_programs = record.neurons.iter().any(|neuron| neuron.runs_program());
         Output::from(global).result(&value, || {
             let height = written.height;
             let root = prefix(&written.state_root);

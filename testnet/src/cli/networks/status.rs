@@ -318,7 +318,7 @@ fn neuron_state(neuron: &NeuronRecord) -> &'static str {
 
 /// The method of a built-in neuron, or "own" for a neuron that runs the user's program.
 fn method(neuron: &NeuronRecord) -> Option<&str> {
-    neuron.method.as_deref().or((neuron.program.is_some() && !neuron.is_idle()).then_some("own"))
+    neuron.work.method().or(neuron.runs_program().then_some("own"))
 }
 
 fn resident_bytes(process: Option<Process>) -> u64 {

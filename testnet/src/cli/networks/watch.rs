@@ -292,8 +292,8 @@ fn epoch_line(
     // program.
     let miner = |neuron: &Neuron| {
         let known = record.neurons.iter().find(|known| known.hotkey == neuron.hotkey)?;
-        let is_own = known.program.is_some() && !known.is_idle() && known.is_miner();
-        (is_own || known.method.is_some())
+        let is_own = known.runs_program() && known.is_miner();
+        (is_own || known.work.method().is_some())
             .then_some((screens::incentive(neuron, &subnet.mechanism_split), &known.name))
     };
 

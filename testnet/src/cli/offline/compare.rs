@@ -174,10 +174,10 @@ impl Compare {
 
         let mut checked = source.document.scenario().map_err(|error| source.invalid(&error))?;
         let scenario = &mut checked.scenario;
-        scenario.seed = self.seed.unwrap_or(scenario.seed);
+        scenario.setup.seed = self.seed.unwrap_or(scenario.setup.seed);
         scenario.on = self.on.unwrap_or(scenario.on);
         scenario.time.until = self.epochs.map_or(scenario.time.until, Until::Epochs);
-        let variants = self.variants(scenario.setup().runtime())?;
+        let variants = self.variants(scenario.setup.runtime())?;
 
         let backends = Backends::new()?;
         let start = |checked: &Checked| backends.start(checked, &source.folder);

@@ -190,7 +190,7 @@ fn commands_of(sources: &[Source]) -> BTreeSet<String> {
         let changed = broken(&checked).and_then(Result::ok);
 
         for version in [checked].into_iter().chain(changed) {
-            for subnet in version.scenario.subnets {
+            for subnet in version.scenario.setup.subnets {
                 commands.extend(subnet.validators.into_iter().filter_map(|validator| validator.command));
                 commands.extend(subnet.miners.into_iter().filter_map(|miner| miner.command));
             }
@@ -292,7 +292,7 @@ impl Run {
                 checked = changed.map_err(|error| source.invalid(&error))?;
             }
 
-            checked.scenario.seed = self.seed.unwrap_or(checked.scenario.seed);
+            checked.scenario.setup.seed = self.seed.unwrap_or(checked.scenario.setup.seed);
             checked.scenario.on = self.on.unwrap_or(checked.scenario.on);
             jobs.push(Job { source, checked });
         }
@@ -394,7 +394,7 @@ impl Run {
 
         // If the scenario runs custom programs, `again.txt` must name the original file, because the programs are in
         // that file's folder.
-        let setup = job.checked.scenario.setup();
+        let setup = &job.checked.scenario.setup;
         let has_programs = setup.has_programs() || !setup.services.is_empty();
         let original = if has_programs { fs::canonicalize(&job.source.name).ok() } else { None };
         let file = original.unwrap_or_else(|| "scenario.toml".into());

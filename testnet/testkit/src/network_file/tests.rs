@@ -74,7 +74,7 @@ name = 'worker'
 const SCENARIO: &str = "schema = 1\nname = 's'\ntime.until.blocks = 100\n";
 
 fn described(file: &str) -> NetworkSpec {
-    read(&format!("{SCENARIO}{file}")).expect(file).scenario.setup()
+    read(&format!("{SCENARIO}{file}")).expect(file).scenario.setup
 }
 
 /// A file that has this percentage of the optional lines.

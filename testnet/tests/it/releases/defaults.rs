@@ -48,7 +48,7 @@ pub(crate) fn run_with_old_defaults(text: &str) -> Report {
 
 pub(super) fn run_with(defaults: Defaults, text: &str) -> Report {
     let mut checked = scenario::read::read(text).expect("a scenario");
-    checked.scenario.network.defaults = defaults;
+    checked.scenario.setup.network.defaults = defaults;
     let mut backend = scenario::start(&checked).expect("it starts");
     scenario::run(&checked, &mut *backend, &mut |_| {}).expect("it runs")
 }

@@ -85,7 +85,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Whether a network runs a program of the official SDK.
 pub(crate) fn has_sdk_programs(record: &NetworkRecord) -> bool {
-    record.neurons.iter().any(|neuron| neuron.sdk == Some(true) && !neuron.is_idle())
+    record.neurons.iter().any(|neuron| neuron.has_sdk_key() && !neuron.is_idle())
 }
 
 /// Decides when the next block comes.
@@ -174,8 +174,7 @@ impl Pace {
             }
 
             let facts = look.at(neuron, None).await?;
-            let may_sleep =
-                facts.is_validator && (neuron.sdk == Some(true) || self.follows && facts.is_custom);
+            let may_sleep = facts.is_validator && (neuron.has_sdk_key() || self.follows && facts.is_custom);
             let has_sent = facts.chain.is_some_and(|chain| chain.has_sent);
 
             match facts.chain {
@@ -231,7 +230,7 @@ impl Pace {
             return 1;
         };
 
-        let programs = Vec::from_iter(running.iter().copied().filter(|neuron| neuron.program.is_some()));
+        let programs = Vec::from_iter(running.iter().copied().filter(|neuron| !neuron.is_built_in()));
         let is_quiet =
             self.listeners.are_all_listening() && falls_asleep(blocks, || run_times(&programs)).await;
         if !is_quiet {

@@ -402,7 +402,7 @@ pub fn next_epoch(subnet: &Subnet) -> Result<u64, ApiError> {
 pub fn working_validators(record: &NetworkRecord, height: u64) -> Vec<String> {
     let running = record.neurons.iter().filter(|neuron| NodeState::of(neuron.process) == NodeState::Running);
     let working =
-        running.filter(|neuron| neuron.is_validator() && stays_online(neuron.policy.as_deref(), height));
+        running.filter(|neuron| neuron.is_validator() && stays_online(neuron.work.policy(), height));
     working.map(|neuron| neuron.hotkey.clone()).collect()
 }
 

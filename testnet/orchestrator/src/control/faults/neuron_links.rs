@@ -79,7 +79,7 @@ impl NeuronChange {
         let mut faults = NeuronFaults::default();
         self.apply(&mut faults, 0);
         neuron_links::check(&faults)?;
-        if neuron.program.is_none() { self.check_grpc(neuron) } else { Ok(()) }
+        if neuron.is_built_in() { self.check_grpc(neuron) } else { Ok(()) }
     }
 
     /// Fails unless the faults apply to a neuron that uses only gRPC.
@@ -209,7 +209,7 @@ async fn check_reach(
     }
 
     // A program that has sent transactions, but not through its own port, uses a node's common address.
-    let may_bypass = traffic.connections == 0 && neuron.program.is_some() && neuron.is_running();
+    let may_bypass = traffic.connections == 0 && !neuron.is_built_in() && neuron.is_running();
     if may_bypass && next_nonce(neuron, client).await.map_err(request_failure)? > 0 {
         let why = "it has sent transactions, but has never connected to its assigned RPC address";
         let remedy = "Have the program read that address from BT_CHAIN_ENDPOINT or TAONET_RPC, or pass it \

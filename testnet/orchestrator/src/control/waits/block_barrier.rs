@@ -99,7 +99,7 @@ async fn failed_weights(
 /// Waits until the running built-in validators are ready for the block after `height`.
 pub(crate) async fn for_rounds(client: &Client, record: &NetworkRecord, height: u64) -> Result<(), ApiError> {
     let started = Instant::now();
-    for neuron in record.neurons.iter().filter(|neuron| neuron.program.is_none()) {
+    for neuron in record.neurons.iter().filter(|neuron| neuron.is_built_in()) {
         while !is_ready(client, neuron, height).await?
             && NodeState::of(neuron.process) == NodeState::Running
             && started.elapsed() < PATIENCE

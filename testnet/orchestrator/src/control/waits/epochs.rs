@@ -147,7 +147,7 @@ pub async fn until(
     // Wait for the epoch on each subnet.
     let mut height = 0;
     let mut last = epoch;
-    let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some());
+    let has_programs = record.neurons.iter().any(|neuron| !neuron.is_built_in());
     for (netuid, subnet) in &before {
         let limit = EPOCH_TIMEOUT + Duration::from_millis(u64::from(subnet.tempo) * record.slot_ms);
         let parameters = first.client.parameters(Some(*netuid)).await.map_err(failed)?;
@@ -307,8 +307,7 @@ fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
     // Every custom miner that is meant to work must have earned something.
     for neuron in subnet.metagraph.iter().filter(|neuron| best_incentive(neuron) == 0) {
         if let Some(miner) = miners.get(neuron.hotkey.as_str())
-            && miner.program.is_some()
-            && !miner.is_idle()
+            && miner.runs_program()
             && !miner.may_earn_nothing
         {
             let hint = "if that is intended, set `earns = false` for it in the network file";

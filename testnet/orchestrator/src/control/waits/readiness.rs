@@ -82,7 +82,7 @@ pub async fn again(
     let can_show_work = |neuron: &NeuronRecord| {
         neuron.is_awaited()
             && !has_offline_times(neuron)
-            && !(neuron.is_validator() && (is_held || neuron.program.is_none()))
+            && !(neuron.is_validator() && (is_held || neuron.is_built_in()))
     };
 
     let pending = started
@@ -182,6 +182,6 @@ fn has_offline_times(neuron: &NeuronRecord) -> bool {
         return false;
     }
 
-    let policy = neuron.policy.as_deref().and_then(|text| text.parse::<MinerPolicy>().ok());
+    let policy = neuron.work.policy().and_then(|text| text.parse::<MinerPolicy>().ok());
     policy.is_some_and(|policy| policy.offline.is_some())
 }

@@ -49,8 +49,7 @@ pub(crate) fn hold_back<'n>(
         Ok(HeldBack { name: validator.name.clone(), netuid: validator.netuid, lock })
     };
 
-    let custom =
-        neurons.filter(|neuron| neuron.is_validator() && neuron.program.is_some() && !neuron.is_idle());
+    let custom = neurons.filter(|neuron| neuron.is_validator() && neuron.runs_program());
     let held: io::Result<_> = custom.map(hold).collect();
     held.map_err(|error| system_failure("failed to lock a validator's folder", &error))
 }

@@ -68,7 +68,7 @@ impl Awaited {
 
         // A program with a traceback is always a suspect. If it has done nothing since, it is the likeliest one.
         let has_traceback = |neuron: &&NeuronRecord| {
-            let is_watched = neuron.program.is_some() && neuron.is_running();
+            let is_watched = !neuron.is_built_in() && neuron.is_running();
             is_watched && (!last_traceback(neuron).is_empty() || !failed_tasks::of(neuron).is_empty())
         };
         for neuron in record.neurons.iter().filter(has_traceback) {
@@ -183,7 +183,7 @@ impl Awaited {
 
         for (neuron, known) in self.suspects.iter().take(DIAGNOSED) {
             let diagnosis = of_program(neuron, known);
-            if remedy.is_none() && !diagnosis.blames_program && neuron.program.is_some() {
+            if remedy.is_none() && !diagnosis.blames_program && !neuron.is_built_in() {
                 remedy = Some(diagnosis.error.remedy);
             }
             sentences.push(diagnosis.error.sentence);

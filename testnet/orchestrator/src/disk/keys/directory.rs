@@ -21,7 +21,8 @@ impl NetworkRecord {
             netuid: neuron.netuid,
             hotkey: neuron.hotkey.clone(),
             role: neuron.role.clone(),
-            method: neuron.program.as_ref().map(|_| "own program".to_owned()).or(neuron.method.clone()),
+            method: if neuron.is_built_in() { neuron.work.method() } else { Some("own program") }
+                .map(str::to_owned),
         };
 
         Members {

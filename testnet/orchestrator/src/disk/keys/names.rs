@@ -30,7 +30,7 @@ pub fn is_development(uri: &str) -> bool {
 }
 
 pub(crate) fn hotkey_uri(neuron: &NeuronRecord) -> String {
-    spelled(&neuron.uri, neuron.sdk == Some(true))
+    spelled(&neuron.uri, neuron.has_sdk_key())
 }
 
 fn coldkey_uri(neuron: &NeuronRecord) -> String {

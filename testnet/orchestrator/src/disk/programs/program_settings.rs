@@ -94,7 +94,7 @@ impl ProgramSettings {
     pub(crate) fn of_neuron(&self, neuron: &NeuronRecord, all: &[NeuronRecord]) -> Option<&Env> {
         let is_model = |other: &&NeuronRecord| {
             let are_validators = neuron.is_validator() && other.is_validator();
-            are_validators && other.netuid == neuron.netuid && other.program == neuron.program
+            are_validators && other.netuid == neuron.netuid && other.work == neuron.work
         };
         [neuron].into_iter().chain(all.iter().filter(is_model)).find_map(|one| self.of_program(&one.name))
     }

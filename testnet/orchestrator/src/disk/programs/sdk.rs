@@ -1,10 +1,9 @@
-//! Provides keys, funded accounts and environment variables for `btcli` and for programs that use the official SDK
-//! (`bittensor`).
+//! Provides keys and funded accounts for `btcli` and for programs that use the official SDK (`bittensor`).
 //!
 //! The type of a neuron's keys is settled in steps. `stated` reads it from the description. `choose_keys` looks at the
 //! programs' files for the rest, and changes the hotkeys in the records. `add_to` makes the same change in the genesis,
-//! which was built with ed25519 keys. In these steps, `sdk` is `Some(true)` for sr25519, `Some(false)` for ed25519, and
-//! `None` if undecided. `key::account(uri)` is the ed25519 account, and `key::of_uri(uri, true)` the sr25519 key.
+//! which was built with ed25519 keys. `key::account(uri)` is the ed25519 account, and `key::of_uri(uri, true)` the
+//! sr25519 key.
 //!
 //! Rules:
 //! 1. A neuron may run a user's own *custom program*. Such a neuron has a wallet ([`super::wallet`]).
@@ -21,23 +20,17 @@
 //!    A scenario also omits the extra accounts of rule 4, so that real nodes and the simulator start with the same
 //!    issuance.
 
-use super::{imports, inherited::Inherited, logging_folder, shim, wallet};
+use super::{imports, shim, wallet};
 use crate::{
     base::key::{self, account},
-    disk::{
-        records::record::{NetworkRecord, NeuronRecord},
-        settings::own_link::OwnLink,
-    },
+    disk::records::{record::NeuronRecord, work::KeyType},
 };
-use std::{collections::BTreeMap, ffi::OsString, path::Path};
+use std::{collections::BTreeMap, path::Path};
 use taonet_chain::{AccountId, CallError, Genesis, genesis::GenesisAccount, keys::DEV_ACCOUNTS};
 use taonet_simulator::network_file::NetworkSpec;
 
 /// The port at which the SDK looks for a local network.
 pub(crate) const PORT: u16 = 9944;
-
-/// The address on which the programs listen.
-const LOCALHOST: &str = "127.0.0.1";
 
 /// Returns `Some(true)` if a command is known to use the SDK, and `None` if that is undecided.
 fn detect_sdk(command: &str, folder: &Path) -> Option<bool> {
@@ -82,15 +75,17 @@ pub(crate) fn declared(mut setup: NetworkSpec, folder: &Path) -> NetworkSpec {
 pub(crate) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result<(), String> {
     let mut replaced = BTreeMap::new();
     for neuron in all.iter_mut() {
-        let Some(program) = &neuron.program else {
-            if neuron.sdk.take() == Some(true) {
+        let Some(program) = neuron.work.command() else {
+            if std::mem::take(&mut neuron.key_type) == KeyType::Sr25519 {
                 return Err(format!("{} has `sdk = true` but no custom program", neuron.name));
             }
             continue;
         };
 
-        neuron.sdk = neuron.sdk.or_else(|| detect_sdk(program, &neuron.workdir));
-        let of_sdk = neuron.sdk == Some(true);
+        if neuron.key_type == KeyType::Unstated {
+            neuron.key_type = detect_sdk(program, &neuron.workdir).into();
+        }
+        let of_sdk = neuron.has_sdk_key();
         neuron.sdk_coldkey = of_sdk && !in_scenario;
 
         let new = key::of_uri(&neuron.uri, of_sdk).map_err(|error| error.to_string())?.account.to_string();
@@ -101,7 +96,7 @@ pub(crate) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result
     }
 
     // A validator's policy can name other neurons by their hotkeys, so replace the old hotkeys in all policies.
-    for policy in all.iter_mut().filter_map(|neuron| neuron.policy.as_mut()) {
+    for policy in all.iter_mut().filter_map(|neuron| neuron.work.behavior_mut()?.policy.as_mut()) {
         let words = policy.split(|character: char| !character.is_ascii_alphanumeric());
         let named: Vec<_> = words.filter_map(|word| replaced.get_key_value(word)).collect();
         for (old, new) in named {
@@ -110,9 +105,9 @@ pub(crate) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result
     }
 
     // Neurons with the same URI are meant to share a hotkey, so they need the same type of key.
-    let without_sdk = all.iter().rev().filter(|neuron| neuron.sdk != Some(true));
+    let without_sdk = all.iter().rev().filter(|neuron| !neuron.has_sdk_key());
     let without_sdk = BTreeMap::from_iter(without_sdk.map(|neuron| (&neuron.uri, neuron)));
-    for neuron in all.iter().filter(|neuron| neuron.sdk == Some(true)) {
+    for neuron in all.iter().filter(|neuron| neuron.has_sdk_key()) {
         if let Some(other) = without_sdk.get(&neuron.uri) {
             return Err(format!(
                 "{} uses the official SDK and {} does not, so they cannot share a hotkey",
@@ -138,7 +133,7 @@ pub(crate) fn add_to(
         }
     }
 
-    for neuron in neurons.iter().filter(|neuron| neuron.sdk == Some(true)) {
+    for neuron in neurons.iter().filter(|neuron| neuron.has_sdk_key()) {
         let old = Keys { hot: account(&neuron.uri)?, cold: account(&neuron.coldkey_uri)? };
         let cold = key::of_uri(&neuron.coldkey_uri, neuron.sdk_coldkey)?.account;
         copies.push((old.cold, cold));
@@ -216,55 +211,4 @@ pub(crate) fn remedy(log: &str) -> Option<String> {
     let signs = ["checkip.amazonaws.com", "ExternalIPNotFound", refusal.name(), refusal.sentence()];
     let lacks_shim = signs.iter().any(|words| log.contains(words));
     lacks_shim.then(|| format!("the program ran without taonet's shim. {}", shim::HOW_TO_LOAD))
-}
-
-/// The variables in which the releases of the SDK and of btcli look for their network.
-pub const ENDPOINTS: [&str; 4] =
-    ["BT_NETWORK", "BT_SUBTENSOR_NETWORK", "BT_SUBTENSOR_CHAIN_ENDPOINT", "BT_CHAIN_ENDPOINT"];
-
-/// The variables in which they look for a wallet.
-pub(crate) const WALLET: [&str; 4] = ["BT_WALLET_PATH", "BT_WALLET", "BT_WALLET_NAME", "BT_WALLET_HOTKEY"];
-
-/// The variables that configure btcli and the SDK for the program with this name, apart from a neuron's own. Without
-/// an `endpoint` of its own, it gets the network's.
-pub(crate) fn common_environment(
-    network: &NetworkRecord,
-    name: &str,
-    endpoint: Option<String>,
-    inherited: &Inherited,
-) -> Vec<(&'static str, OsString)> {
-    let common = || network.nodes.iter().find_map(|node| node.substrate.clone());
-    let endpoint = endpoint.or_else(common).unwrap_or_default();
-
-    let mut all = Vec::from_iter(ENDPOINTS.map(|name| (name, OsString::from(&endpoint))));
-    all.push(("BT_LOGGING_LOGGING_DIR", logging_folder::of(&network.dir.join(name)).into()));
-    // Without this variable, newer releases ignore a program's command-line arguments and their defaults.
-    all.push(("BT_NO_PARSE_CLI_ARGS", "false".into()));
-    all.extend(shim::real_wallets(inherited));
-    all
-}
-
-/// The variables that configure btcli and the SDK for a neuron. Some settings have several names, to cover all SDK
-/// releases.
-pub fn environment(
-    network: &NetworkRecord,
-    neuron: &NeuronRecord,
-    inherited: &Inherited,
-) -> Vec<(&'static str, OsString)> {
-    let own = OwnLink::of(neuron).unwrap_or_default();
-    let mut all = common_environment(network, &neuron.name, own.sdk_url(), inherited);
-    all.extend([
-        ("BT_WALLET_PATH", network.dir.clone().into()),
-        ("BT_WALLET", neuron.name.clone().into()),
-        ("BT_WALLET_NAME", neuron.name.clone().into()),
-        ("BT_WALLET_HOTKEY", "default".into()),
-        ("BT_AXON_IP", LOCALHOST.into()),
-        ("BT_AXON_EXTERNAL_IP", LOCALHOST.into()),
-        ("BT_NETUID", neuron.netuid.to_string().into()),
-        ("NETUID", neuron.netuid.to_string().into()),
-    ]);
-
-    all.extend(own.sdk_ports(network).map(|ports| ("TAONET_SDK_PORTS", ports.into())));
-    all.extend(neuron.axon_port.map(|port| ("BT_AXON_PORT", port.to_string().into())));
-    all
 }

@@ -2,7 +2,7 @@
 //! internet, and keeps it from other chains and real wallets. Its source is in `testnet/orchestrator/shim`, and is part
 //! of this program.
 
-use super::{inherited::Inherited, proxy};
+use super::proxy;
 use crate::disk::{
     records::record::{NetworkRecord, NeuronRecord},
     settings::own_link::OwnLink,
@@ -45,19 +45,7 @@ const FILES: &[(&str, &str)] = &[
     ("sitecustomize.py", include_str!("../../../shim/sitecustomize.py")),
 ];
 
-/// The variable that names the network's endpoint for the SDK.
-pub const URL: &str = "TAONET_SDK_URL";
-
 pub(crate) const PYTHON_PATH: &str = "PYTHONPATH";
-
-/// The variable from which the wheel's `taonet.pth` learns the shim's folder.
-const FOLDER: &str = "TAONET_SHIM";
-
-/// The variables that say what a program may reach. `taonet_settings.py` explains them.
-const OWN_HOSTS: &str = "TAONET_OWN_HOSTS";
-const OWN_PORTS: &str = "TAONET_OWN_PORTS";
-const REAL_WALLETS: &str = "TAONET_REAL_WALLETS";
-const TEST_NETWORKS: &str = "TAONET_TEST_NETWORKS";
 
 /// The variable with the root of the copy in which a program runs (`taonet_editable.py`).
 pub(crate) const PROJECT_COPY: &str = "TAONET_PROJECT_COPY";
@@ -85,38 +73,6 @@ pub fn write(folder: &Path) -> io::Result<PathBuf> {
     Ok(folder)
 }
 
-/// Writes the shim, and returns the variables that make Python load it. The user's own `PYTHONPATH` follows the shim.
-/// The program may use the ports of these `neurons`.
-pub fn environment(
-    network: &NetworkRecord,
-    neurons: &[NeuronRecord],
-    inherited: &Inherited,
-) -> io::Result<Vec<(&'static str, OsString)>> {
-    let folder = write(&network.folder().shim())?;
-    let python_path = in_front_of(network, inherited.get(PYTHON_PATH).unwrap_or_default())?;
-
-    let mut variables = vec![
-        (PYTHON_PATH, python_path),
-        (FOLDER, folder.into()),
-        (OWN_HOSTS, own_hosts(network).into()),
-        (OWN_PORTS, own_ports(network, neurons).into()),
-    ];
-    if let Some(url) = network.nodes.iter().find_map(|node| node.substrate.clone()) {
-        variables.push((URL, url.into()));
-    }
-
-    // For this program, `local` must not mean the network of a test that has called taonet.
-    if inherited.get(TEST_NETWORKS).is_some() {
-        variables.push((TEST_NETWORKS, OsString::new()));
-    }
-
-    // The Python package sets this for a network that makes blocks on request (`taonet_durations.py`).
-    if inherited.get("TAONET_TIMELOCKS_IN_BLOCKS").is_some() {
-        variables.push(("TAONET_TIMELOCK_SLOT_MS", network.slot_ms.to_string().into()));
-    }
-    Ok(variables)
-}
-
 /// A value of `PYTHONPATH`, with the network's shim in front.
 pub(crate) fn in_front_of(network: &NetworkRecord, users_path: &OsStr) -> io::Result<OsString> {
     let folder = path::absolute(network.folder().shim())?;
@@ -132,7 +88,7 @@ pub(crate) fn in_front_of(network: &NetworkRecord, users_path: &OsStr) -> io::Re
 }
 
 /// The hosts at which a program may reach a chain, with commas. The list is never empty, which would allow all hosts.
-fn own_hosts(network: &NetworkRecord) -> String {
+pub(crate) fn own_hosts(network: &NetworkRecord) -> String {
     let urls = network.nodes.iter().flat_map(|node| node.substrate.iter().chain([&node.rpc]));
     let shared = network.sharing().listen().map(|address| address.ip().to_string());
 
@@ -143,16 +99,8 @@ fn own_hosts(network: &NetworkRecord) -> String {
 }
 
 /// The SDK's ports at the nodes, and those of these neurons, with commas.
-fn own_ports(network: &NetworkRecord, neurons: &[NeuronRecord]) -> String {
+pub(crate) fn own_ports(network: &NetworkRecord, neurons: &[NeuronRecord]) -> String {
     let of_nodes = network.nodes.iter().filter_map(|node| node.substrate.clone());
     let urls = of_nodes.chain(neurons.iter().filter_map(|neuron| OwnLink::of(neuron)?.sdk_url()));
     Vec::from_iter(urls.filter_map(|url| Some(url.rsplit_once(':')?.1.to_owned()))).join(",")
-}
-
-/// The variable that keeps a program from the user's wallets.
-pub(super) fn real_wallets(inherited: &Inherited) -> Option<(&'static str, OsString)> {
-    // A test or a program that calls taonet has the variable already, and its home may not be the user's.
-    let given = inherited.get(REAL_WALLETS).filter(|folders| !folders.is_empty()).map(OsStr::to_owned);
-    let folders = given.or_else(|| Some(env::home_dir()?.join(".bittensor").into()))?;
-    Some((REAL_WALLETS, folders))
 }

@@ -12,7 +12,11 @@ use crate::{
         record::{NetworkRecord, NeuronRecord},
     },
 };
-use std::{ffi::OsString, fs, io, path::Path, time::Duration};
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 use taonet_api::ApiError;
 use taonet_simulator::network_file::{NetworkSpec, SubnetSpec};
 use taonet_support::files;
@@ -70,36 +74,24 @@ fn read(file: &Path) -> Option<Duration> {
     SubnetSpec::read_max_sleep(&files::read_own(file).ok()?).ok()
 }
 
-fn variable(limit: Duration) -> (&'static str, OsString) {
-    ("TAONET_MAX_SLEEP_MS", limit.as_millis().to_string().into())
+/// The limit that the program of a neuron is told.
+pub(crate) fn of_neuron(neuron: &NeuronRecord, inherited: &Inherited) -> io::Result<Option<Duration>> {
+    Ok(of_variable(inherited)?.or_else(|| read(&file(neuron, inherited)?)))
 }
 
-/// The variables that tell the limit to the program of a neuron.
-pub(crate) fn of_neuron(
-    neuron: &NeuronRecord,
-    inherited: &Inherited,
-) -> io::Result<Vec<(&'static str, OsString)>> {
-    if let Some(limit) = of_variable(inherited)? {
-        return Ok(vec![variable(limit)]);
-    }
-
-    // With a stored limit, the program also learns the file, because `set` may lift the limit while it runs.
-    let network = neuron.folder().network();
-    let stored = || {
-        let file = network.max_sleep(neuron.netuid);
-        Some(vec![variable(read(&file)?), ("TAONET_MAX_SLEEP_FILE", file.into())])
-    };
-    let hidden = || {
-        let millis = files::read_own(&network.hidden_max_sleep()).ok()?;
-        Some(vec![("TAONET_HIDDEN_MAX_SLEEP_MS", millis.into())])
-    };
-    Ok(stored().or_else(hidden).unwrap_or_default())
+/// The limit that a service is told.
+pub(crate) fn of_service(service: &ServiceRecord, inherited: &Inherited) -> io::Result<Option<Duration>> {
+    Ok(of_variable(inherited)?.or(service.max_sleep_ms.map(Duration::from_millis)))
 }
 
-/// The variable that tells the limit to a service.
-pub(crate) fn of_service(
-    service: &ServiceRecord,
-    inherited: &Inherited,
-) -> io::Result<Option<(&'static str, OsString)>> {
-    Ok(of_variable(inherited)?.or(service.max_sleep_ms.map(Duration::from_millis)).map(variable))
+/// The file from which a neuron's limit comes. Its program watches that, because [`set`] may lift the limit.
+pub(crate) fn file(neuron: &NeuronRecord, inherited: &Inherited) -> Option<PathBuf> {
+    let file = neuron.folder().network().max_sleep(neuron.netuid);
+    (inherited.text(VARIABLE).is_none() && read(&file).is_some()).then_some(file)
+}
+
+/// The milliseconds of [`set_hidden`], for a neuron that has no other limit.
+pub(crate) fn hidden(neuron: &NeuronRecord, inherited: &Inherited) -> Option<String> {
+    let has_other = inherited.text(VARIABLE).is_some() || file(neuron, inherited).is_some();
+    files::read_own(&neuron.folder().network().hidden_max_sleep()).ok().filter(|_| !has_other)
 }

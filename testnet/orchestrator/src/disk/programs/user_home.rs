@@ -60,7 +60,7 @@ pub fn prepare(record: &NetworkRecord, owner: &str) -> io::Result<PathBuf> {
 
     // The first link stays, so a neuron called `default` does not replace the own wallet.
     let with_wallet =
-        record.neurons.iter().filter(|member| member.program.is_some()).map(|member| member.name.as_str());
+        record.neurons.iter().filter(|member| !member.is_built_in()).map(|member| member.name.as_str());
     let links = [("default", owner)].into_iter().chain(with_wallet.map(|name| (name, name)));
     let is_service = record.services.iter().any(|service| service.name == owner);
     for (name, folder) in links.filter(|_| !is_service) {

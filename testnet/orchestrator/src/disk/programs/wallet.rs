@@ -73,7 +73,7 @@ pub(crate) fn write(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> {
     pid_files::note_unused(&neuron.log)?;
     fs::create_dir(NeuronDir::at(dir).hotkeys())?;
 
-    let keys = [(&neuron.coldkey_uri, neuron.sdk_coldkey), (&neuron.uri, neuron.sdk == Some(true))];
+    let keys = [(&neuron.coldkey_uri, neuron.sdk_coldkey), (&neuron.uri, neuron.has_sdk_key())];
     for ([secret_file, public_file], (uri, of_sdk)) in key_files(dir).into_iter().zip(keys) {
         let key =
             key::of_uri(uri, of_sdk).map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
@@ -166,8 +166,9 @@ async fn check(record: &NetworkRecord) -> Result<(), ApiError> {
     }
 
     let opened: Vec<&NeuronRecord> = opened().collect();
-    openers()
-        .extend(opened.iter().filter_map(|neuron| Some((neuron.workdir.clone(), neuron.program.clone()?))));
+    openers().extend(
+        opened.iter().filter_map(|neuron| Some((neuron.workdir.clone(), neuron.work.command()?.to_owned()))),
+    );
 
     let names: Vec<&str> = opened.iter().map(|neuron| neuron.name.as_str()).collect();
     let error = failure(&names.join(" "), "opened an SDK wallet");

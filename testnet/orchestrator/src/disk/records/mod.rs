@@ -7,3 +7,4 @@ pub(super) mod programs;
 pub(super) mod record;
 pub mod record_cache;
 pub(super) mod turn;
+pub(super) mod work;

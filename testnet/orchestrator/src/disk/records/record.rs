@@ -19,7 +19,10 @@
 //! Other tools read the file, and kept networks have files of earlier releases. So the names of the fields must stay,
 //! and a new field needs `#[serde(default)]`.
 
-use super::programs::{Program, ServiceRecord};
+use super::{
+    programs::{Program, ServiceRecord},
+    work::{KeyType, Work},
+};
 use crate::base::{
     Endpoint, HomeDir, NetworkDir, NeuronDir, NodeDir, Process, failure_with_log, key, process::OwnerLock,
 };
@@ -154,29 +157,21 @@ pub struct NeuronRecord {
     /// The secret URI of the coldkey.
     #[serde(default)]
     pub coldkey_uri: String,
-    /// Whether the hotkey is an sr25519 key instead of an ed25519 key. Programs that use the official SDK need sr25519.
-    #[serde(default)]
-    pub sdk: Option<bool>,
+    /// The type of the hotkey.
+    #[serde(default, rename = "sdk")]
+    pub key_type: KeyType,
     /// Whether the coldkey is an sr25519 key instead of an ed25519 key.
     #[serde(default)]
     pub sdk_coldkey: bool,
     /// The port for the axon of a miner or of a custom program.
     #[serde(default)]
     pub axon_port: Option<u16>,
-    /// The method of a built-in miner. If the miner's policy changes the method later, this is the initial method.
-    pub method: Option<String>,
-    /// The behavior policy of a built-in neuron.
-    #[serde(default)]
-    pub policy: Option<String>,
-    /// How long a built-in validator waits for an answer, in milliseconds.
-    #[serde(default)]
-    pub timeout_ms: Option<u64>,
+    /// What it runs.
+    #[serde(flatten)]
+    pub work: Work,
     /// The custom questions of a validator. They are written into its folder, not into the record.
     #[serde(skip)]
     pub questions: Option<String>,
-    /// The shell command of the custom program, if one replaces the built-in neuron. It is empty if nothing runs.
-    #[serde(default)]
-    pub program: Option<String>,
     /// Whether the command comes from `--run` or `net add`, so that an edit of the network file leaves it alone.
     #[serde(default)]
     pub has_typed_command: bool,
@@ -221,8 +216,9 @@ impl NeuronRecord {
 
     /// Its command, unless it is built in or runs nothing.
     pub fn as_program(&self) -> Option<Program<'_>> {
-        let NeuronRecord { name, program, workdir, process, log, .. } = self;
-        let command = program.as_deref().filter(|_| !self.is_idle())?;
+        let NeuronRecord { name, work: Work::Command(command), workdir, process, log, .. } = self else {
+            return None;
+        };
         Some(Program { name, command, workdir, process: *process, log })
     }
 
@@ -243,7 +239,22 @@ impl NeuronRecord {
 
     /// Whether the neuron has a wallet and no program.
     pub fn is_idle(&self) -> bool {
-        self.program.as_deref() == Some("")
+        self.work == Work::Idle
+    }
+
+    /// Whether it is taonet's own miner or validator. Every other neuron has a wallet.
+    pub fn is_built_in(&self) -> bool {
+        matches!(self.work, Work::BuiltIn(_))
+    }
+
+    /// Whether it has a command of the user to run.
+    pub fn runs_program(&self) -> bool {
+        matches!(self.work, Work::Command(_))
+    }
+
+    /// Whether its hotkey is an sr25519 key.
+    pub fn has_sdk_key(&self) -> bool {
+        self.key_type == KeyType::Sr25519
     }
 
     /// Whether the neuron has nothing left to do: it has no program, or its program has exited with code 0.

@@ -2,8 +2,7 @@
 //!
 //! `lifecycle/resume.rs` and `lifecycle/state.rs` call `Programs::of`, which computes the new records and writes
 //! nothing. A restored network then calls `write` for each neuron. A resumed one calls `replace` for those that differ
-//! (`is_same`), or whose folder is a copy. In a record, `program` is `None` for a built-in neuron, and empty for one
-//! that runs nothing. `sdk == Some(true)` means that its hotkey is an sr25519 key.
+//! (`is_same`), or whose folder is a copy.
 //!
 //! Rules:
 //! 1. Neurons are matched by name and role. They keep their keys, because the chain knows them by those.
@@ -12,7 +11,7 @@
 use super::Options;
 use crate::{
     base::{NeuronDir, Ports},
-    disk::{NeuronRecord, clear_neuron_folder, imports, remove_folder, sdk, set_aside},
+    disk::{KeyType, NeuronRecord, Work, clear_neuron_folder, imports, remove_folder, sdk, set_aside},
     launch::neurons,
 };
 use std::{collections::BTreeMap, env, fs, io, path::Path};
@@ -53,10 +52,10 @@ impl Programs {
                 old.ok_or_else(|| format!("the network has no neuron {name} to assign the program to"))?;
             let workdir = env::current_dir().and_then(fs::canonicalize).map_err(|error| error.to_string())?;
             let mut new = [NeuronRecord {
-                program: Some(command.clone()),
+                work: Work::of_command(command),
                 has_typed_command: true,
                 workdir,
-                sdk: None,
+                key_type: KeyType::Unstated,
                 questions: questions(old).map_err(|error| error.sentence)?,
                 ..old.clone()
             }];
@@ -73,8 +72,7 @@ impl Programs {
             let mut neuron = with_work_of(&known[index], new)?;
             // A policy names other neurons by their hotkeys. Replace those of the file by the registered ones.
             for (index, other) in &pairs {
-                neuron.policy =
-                    neuron.policy.map(|policy| policy.replace(&other.hotkey, &known[*index].hotkey));
+                neuron.work.replace_in_policy(&other.hotkey, &known[*index].hotkey);
             }
             described.insert(index, neuron);
         }
@@ -98,8 +96,7 @@ impl Programs {
 /// Returns the neuron `old` with the program or the built-in policy of `new`. Fails if that cannot use `old`'s keys.
 fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, String> {
     let name = &old.name;
-    let is_built_in = new.program.is_none();
-    if is_built_in && old.sdk == Some(true) {
+    if new.is_built_in() && old.has_sdk_key() {
         return Err(format!(
             "{name} is registered with SDK (sr25519) keys, which a built-in neuron cannot use"
         ));
@@ -107,26 +104,22 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
 
     // A program that uses the SDK needs sr25519 keys. One that imports it indirectly may never open its wallet, and
     // a stored network may have run it with ed25519 keys, so it is allowed.
-    let may_do_without = |command: &String| {
+    let may_do_without = |command: &str| {
         !imports::directly(command, &new.workdir) && imports::indirectly(command, &new.workdir)
     };
-    if new.sdk == Some(true)
-        && old.sdk != Some(true)
-        && !new.is_idle()
-        && !new.program.iter().any(may_do_without)
+    if new.has_sdk_key()
+        && !old.has_sdk_key()
+        && new.as_program().is_some_and(|program| !may_do_without(program.command))
     {
         return Err(format!("{name}'s program uses the SDK, but {name} is registered with ed25519 keys"));
     }
 
     Ok(NeuronRecord {
-        program: new.program.clone(),
+        work: new.work.clone(),
         has_typed_command: new.has_typed_command,
         workdir: new.workdir.clone(),
-        method: if is_built_in { new.method.clone() } else { None },
-        policy: if is_built_in { new.policy.clone() } else { None },
-        timeout_ms: if is_built_in { new.timeout_ms } else { None },
         questions: new.questions.clone(),
-        sdk: if is_built_in { None } else { old.sdk },
+        key_type: if new.is_built_in() { KeyType::Unstated } else { old.key_type },
         scores: None,
         ..old.clone()
     })
@@ -139,11 +132,11 @@ pub(crate) fn take_edited_command(
     described: &[NeuronRecord],
 ) -> Result<(), String> {
     let new = described.iter().find(|new| new.name == neuron.name && new.role() == neuron.role());
-    if let Some(new) = new.filter(|new| new.program.is_some() && new.program != neuron.program)
-        && neuron.program.is_some()
+    if let Some(new) = new.filter(|new| !new.is_built_in() && new.work != neuron.work)
+        && !neuron.is_built_in()
         && !neuron.has_typed_command
     {
-        neuron.program = with_work_of(neuron, new)?.program;
+        neuron.work = with_work_of(neuron, new)?.work;
     }
     Ok(())
 }
@@ -163,9 +156,9 @@ pub(crate) fn questions(neuron: &NeuronRecord) -> Result<Option<String>, ApiErro
 
 /// Whether a neuron runs what `new` describes.
 pub(crate) fn is_same(old: &NeuronRecord, new: &NeuronRecord) -> bool {
-    (&old.program, &old.workdir, &old.method, &old.policy, old.timeout_ms)
-        == (&new.program, &new.workdir, &new.method, &new.policy, new.timeout_ms)
-        && (new.program.is_some() || questions(old).is_ok_and(|old| old == new.questions))
+    old.work == new.work
+        && old.workdir == new.workdir
+        && (!new.is_built_in() || questions(old).is_ok_and(|old| old == new.questions))
 }
 
 /// Writes the folder of a neuron.
@@ -194,7 +187,7 @@ pub(crate) fn replace(
     let logs = taonet_support::logging::log_file::all(&NeuronDir::at(&dir).log())
         .map(|file| Some((fs::read(&file).ok()?, file)));
 
-    if old.program.is_none() {
+    if old.is_built_in() {
         remove_folder(&dir)?;
     } else if neurons::is_trusted(old) {
         clear_neuron_folder(&dir)?;

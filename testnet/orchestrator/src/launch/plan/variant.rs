@@ -53,7 +53,8 @@ impl Variant {
                 genesis.params.insert("tao_weight".to_owned(), DEMO_TAO_WEIGHT.into());
 
                 // The preset's validators pay for some answers, which none does on mainnet.
-                for validator in neurons.iter_mut().filter(|neuron| neuron.is_validator()) {
+                let validators = neurons.iter_mut().filter(|neuron| neuron.is_validator());
+                for validator in validators.filter_map(|validator| validator.work.behavior_mut()) {
                     validator.policy = None;
                 }
             }

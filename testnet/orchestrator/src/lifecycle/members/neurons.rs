@@ -2,8 +2,7 @@
 //!
 //! Read `add_neuron` first. It builds the record (`plan_neuron`), registers the hotkey (`Chain::register`), writes the
 //! neuron's folder (`neurons::write`), starts its process, and waits for its first work (`readiness::again`). The
-//! checks come before the registration, which cannot be undone. An *idle* neuron has the empty command, and so no
-//! process.
+//! checks come before the registration, which cannot be undone. An *idle* neuron has no process.
 //!
 //! Rules:
 //! 1. The neuron has the keys that a network file would give it. A neuron of the development preset keeps its key.
@@ -15,11 +14,7 @@ use crate::{
     base::{Ports, failure, key, process::stop_all, stuck, unwritable},
     control::waits::readiness,
     disk::{NeuronRecord, isolation, names, remove_folder, sdk, set_aside, wallet, warn_if_not_removed},
-    launch::{
-        MAX_NEURON_PROCESSES, neurons,
-        plan::assignment,
-        variables::{self, Owner},
-    },
+    launch::{MAX_NEURON_PROCESSES, environment::Owner, neurons, plan::assignment, variables},
     observe::failure::Diagnosis,
 };
 use serde::Serialize;
@@ -241,7 +236,7 @@ impl Members<'_> {
         let account = |uri: &str| key::account(uri).map(|account| account.to_string()).unwrap_or_default();
         let uri = format!("//{}", new.name);
         let of_preset =
-            subnet.neurons.iter().find(|other| neuron.sdk != Some(true) && other.hotkey == account(&uri));
+            subnet.neurons.iter().find(|other| !neuron.has_sdk_key() && other.hotkey == account(&uri));
         let owner =
             of_preset.and_then(|other| DEV_ACCOUNTS.into_iter().find(|uri| account(uri) == other.coldkey));
         if let Some(owner) = owner {
@@ -252,10 +247,10 @@ impl Members<'_> {
 
         // A policy names other neurons by the hotkeys that a network file would give them. Put in the real ones.
         for other in &self.record.neurons {
-            if let (Some(policy), Some(usual)) =
-                (&mut neuron.policy, keys::account(&other.name, KeyName::Hot))
+            if neuron.work.policy().is_some()
+                && let Some(usual) = keys::account(&other.name, KeyName::Hot)
             {
-                *policy = policy.replace(&usual.to_string(), &other.hotkey);
+                neuron.work.replace_in_policy(&usual.to_string(), &other.hotkey);
             }
         }
 
@@ -263,7 +258,9 @@ impl Members<'_> {
         let is_fellow_validator = |other: &&NeuronRecord| other.netuid == netuid && other.is_validator();
         if new.is_validator {
             for other in self.record.neurons.iter().filter(is_fellow_validator) {
-                neuron.timeout_ms = other.timeout_ms.or(neuron.timeout_ms);
+                if let Some((own, other)) = neuron.work.behavior_mut().zip(other.work.behavior()) {
+                    own.timeout_ms = other.timeout_ms.or(own.timeout_ms);
+                }
                 neuron.questions = assignment::questions(other)?.or(neuron.questions);
             }
         }
@@ -343,8 +340,8 @@ impl Chain {
         let mut needs = vec![(coldkey.account(), price.saturating_add(stake))];
 
         // A built-in neuron may buy answers, from an account of its own.
-        let pays = neuron.policy.as_ref().is_some_and(|policy| policy.contains("pays"));
-        let buys = neuron.program.is_none() && (pays || BuiltIn::named(&subnet.name).is_some());
+        let pays = neuron.work.policy().is_some_and(|policy| policy.contains("pays"));
+        let buys = neuron.is_built_in() && (pays || BuiltIn::named(&subnet.name).is_some());
         if buys && let Ok(key) = Keypair::from_uri(&neuron.uri) {
             needs.push((customer_key(&key).account(), Tao::ZERO));
         }

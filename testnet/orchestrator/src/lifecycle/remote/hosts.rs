@@ -27,14 +27,16 @@ use super::{P2P_PORT, RPC_PORT, settings};
 use crate::{
     base::{NetworkDir, NodeDir, Ports, Screen},
     disk::{
-        Home, Inherited, NetworkRecord, NeuronRecord, NodeRecord, ProgramSettings, Quorum, SCHEMA,
+        Home, Inherited, KeyType, NetworkRecord, NeuronRecord, NodeRecord, ProgramSettings, Quorum, SCHEMA,
         clear_neuron_folder, sdk,
     },
     launch::{
-        Options, neurons,
+        Options,
+        environment::{Owner, Site},
+        neurons,
         plan::{self, invalid},
         processes::taonet,
-        variables::{self, Owner},
+        variables,
     },
 };
 use others::{ATTEMPT_TIME, HostChain, Hosts, NO_BLOCKS};
@@ -73,7 +75,7 @@ pub fn options(setup: NetworkSpec, folder: PathBuf) -> Result<Options, String> {
     let options = Options { folder, ..Options::of(setup) };
 
     let mut both = options.neurons()?.into_iter().zip(declared);
-    match both.find(|(found, declared)| found.sdk == Some(true) && declared.sdk.is_none()) {
+    match both.find(|(found, declared)| found.has_sdk_key() && declared.key_type == KeyType::Unstated) {
         Some((neuron, _)) => {
             Err(format!("{} imports bittensor; set `sdk = true` next to its command", neuron.name))
         }
@@ -160,7 +162,7 @@ pub async fn command(
         neuron.axon_port = Some(port);
     }
 
-    if neuron.program.is_some() && options.setup.as_ref().is_some_and(|setup| setup.isolate == Some(true)) {
+    if !neuron.is_built_in() && options.setup.as_ref().is_some_and(|setup| setup.isolate == Some(true)) {
         hosts.screen.line("`isolate` has no effect on `taonet start`: the program uses your own files");
     }
 
@@ -173,7 +175,7 @@ pub async fn command(
     note_uids(&mut record.neurons, first_choice);
 
     let inherited = Inherited::of_caller();
-    let mut command = neurons::command(&record, index, &inherited)?;
+    let mut command = neurons::command(&record, index, Site::OwnHost, &inherited)?;
     command.env("TAONET_LISTEN", SocketAddr::new(ip, port).to_string());
     command.envs(["BT_AXON_IP", "BT_AXON_EXTERNAL_IP"].map(|name| (name, ip.to_string())));
     variables::give(&mut command, &record, Owner::Neuron(&record.neurons[index]), &inherited)?;

@@ -141,17 +141,17 @@ impl Manifests {
     fn neuron(&self, neuron: &NeuronRecord, hosts: &str) -> Result<Value, String> {
         let name = self.name_of(&neuron.name);
         let port = format!("--port={AXON_PORT}");
-        let (image, limits) = match (&neuron.program, &self.programs_image) {
-            (None, _) => (&self.image, ("500m", "256Mi")),
-            (Some(_), Some(image)) => (image, ("1", "2Gi")),
-            (Some(_), None) => {
+        let (image, limits) = match (neuron.is_built_in(), &self.programs_image) {
+            (true, _) => (&self.image, ("500m", "256Mi")),
+            (false, Some(image)) => (image, ("1", "2Gi")),
+            (false, None) => {
                 return Err(format!("{} runs your own program, so it needs --programs-image", neuron.name));
             }
         };
 
         let words = [&start(&neuron.name, hosts)[..], &["--workdir=.", &port]].concat();
         let mut container = container(&name, image, &words, limits);
-        container["securityContext"]["readOnlyRootFilesystem"] = json!(neuron.program.is_none());
+        container["securityContext"]["readOnlyRootFilesystem"] = json!(neuron.is_built_in());
         if neuron.is_miner() {
             container["readinessProbe"] = json!({ "tcpSocket": { "port": AXON_PORT } });
         }

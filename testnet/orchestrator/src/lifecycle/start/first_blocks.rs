@@ -5,7 +5,7 @@ use super::{NewNetwork, runs_more_than_nodes, start_neurons};
 use crate::{
     base::{Screen, request_failure, system_failure, unwritable},
     control::{Paused, Then, TimeControl, allow_until, stays_online, working_validators},
-    disk::{NetworkRecord, NeuronRecord, isolation},
+    disk::{NetworkRecord, NeuronRecord},
     launch::Options,
     observe::{Node, neuron_facts::Look},
 };
@@ -112,9 +112,8 @@ pub(super) async fn pass_rate_limits(
 
 /// The first height at which no validator that uses the SDK has to wait with its first weights. `None` if none has to.
 async fn end_of_rate_limits(record: &NetworkRecord, client: &Client) -> Result<Option<u64>, ApiError> {
-    let uses_sdk = |neuron: &&NeuronRecord| {
-        neuron.is_validator() && neuron.sdk == Some(true) && isolation::runs_program(neuron)
-    };
+    let uses_sdk =
+        |neuron: &&NeuronRecord| neuron.is_validator() && neuron.has_sdk_key() && neuron.runs_program();
 
     let mut look = Look::new(client);
     let mut end = None;
@@ -139,10 +138,10 @@ pub(super) async fn start_neurons_at_once(
     options: &Options,
 ) -> Result<(), ApiError> {
     let publishes_axon = |neuron: &&NeuronRecord| {
-        !neuron.is_validator() && neuron.is_awaited() && stays_online(neuron.policy.as_deref(), 0)
+        !neuron.is_validator() && neuron.is_awaited() && stays_online(neuron.work.policy(), 0)
     };
     let miners = record.neurons.iter().filter(publishes_axon).count() as u64;
-    let has_own_program = record.neurons.iter().any(|neuron| neuron.program.is_some());
+    let has_own_program = record.neurons.iter().any(|neuron| !neuron.is_built_in());
 
     if miners == 0 || has_own_program || !skips_slots(record, nodes, options).await? {
         return start_neurons(record);

@@ -44,7 +44,7 @@ pub fn of_neuron(neuron: &NeuronRecord) -> Option<String> {
     let log = tail(&neuron.log, LINES);
     match of_wrapper(&log) {
         // A built-in neuron logs no start, so only the end of the log is known to belong to its last run.
-        None if neuron.program.is_none() => of_log(&log[log.len().saturating_sub(6)..]),
+        None if neuron.is_built_in() => of_log(&log[log.len().saturating_sub(6)..]),
         reason => reason,
     }
 }

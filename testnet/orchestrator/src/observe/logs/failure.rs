@@ -193,7 +193,7 @@ pub(crate) fn output(neuron: &NeuronRecord, lines: usize) -> Vec<String> {
 fn last_line(neuron: &NeuronRecord) -> Option<String> {
     const SEARCHED_LINES: usize = 5;
 
-    let log = if neuron.program.is_some() { output(neuron, SEARCHED_LINES) } else { Vec::new() };
+    let log = if neuron.is_built_in() { Vec::new() } else { output(neuron, SEARCHED_LINES) };
     let line = latest_run(&log).iter().rfind(|line| !line.trim().is_empty());
     line.map(|line| line.trim().replace(char::is_control, " "))
 }
@@ -218,10 +218,10 @@ fn with_remedy(neuron: &NeuronRecord, error: ApiError) -> Diagnosis {
     let restart = format!("{IF_RUNNING}`taonet restart {}`{STARTS_AGAIN}", neuron.name);
 
     let hint = sdk::remedy(&error.sentence).or_else(|| refused_calls::subnet_hint(neuron));
-    let remedy = match (hint, &neuron.program) {
-        (Some(hint), _) => hint,
+    let remedy = match hint {
+        Some(hint) => hint,
         _ if neuron.folder().opened_wallet().is_set() => wallet::DECLARE.to_owned(),
-        (_, Some(_)) if !neuron.is_killed() => {
+        _ if !neuron.is_built_in() && !neuron.is_killed() => {
             let remedy = format!("fix the program of {}; {restart}", neuron.name);
             return Diagnosis { error: ApiError { remedy, ..error }, blames_program: true };
         }

@@ -42,7 +42,7 @@ impl Facts {
         };
         Facts {
             is_validator: neuron.is_validator(),
-            is_custom: neuron.program.is_some(),
+            is_custom: !neuron.is_built_in(),
             is_awaited: neuron.is_awaited(),
             may_crash: may_crash(&neuron.name),
             life,
@@ -173,7 +173,7 @@ impl Hindrance {
 
 /// Whether a transaction of the neuron is in the node's mempool. A custom program may sign with its coldkey too.
 pub(crate) async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
-    let coldkey = if neuron.program.is_some() { neuron.coldkey() } else { None };
+    let coldkey = if neuron.is_built_in() { None } else { neuron.coldkey() };
     for account in coldkey.into_iter().chain([neuron.account()?]) {
         if has_pending(client, &account).await? {
             return Ok(true);

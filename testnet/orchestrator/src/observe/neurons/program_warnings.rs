@@ -17,7 +17,7 @@ use taonet_api::{ApiError, Client};
 
 /// The warnings about what the programs have done so far. What no node answers is left out.
 pub async fn of(record: &NetworkRecord) -> Vec<String> {
-    let programs = record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle());
+    let programs = record.neurons.iter().filter(|neuron| neuron.runs_program());
     let mut warnings = Vec::from_iter(missed_blocks::warning(record));
 
     let Some(node) = leading_node(record).await else { return warnings };

@@ -66,7 +66,7 @@ impl Reports {
     pub(crate) fn most_used<'r>(&self, record: &'r NetworkRecord, index: usize) -> Option<&'r str> {
         let neuron = &record.neurons[index];
         let count = record.nodes.len();
-        let sdk_node = if neuron.sdk == Some(true) { sdk_node(record).map(|(name, _)| name) } else { None };
+        let sdk_node = if neuron.has_sdk_key() { sdk_node(record).map(|(name, _)| name) } else { None };
 
         let ranks = record.nodes.iter().enumerate().filter_map(|(position, node)| {
             let (_, link) = self

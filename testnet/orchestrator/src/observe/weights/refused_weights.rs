@@ -39,7 +39,7 @@ pub async fn when_sent(record: &NetworkRecord, validator: &NeuronRecord) -> Opti
 
 /// The latest calls about weights in the current run of a validator's program.
 async fn weight_calls(record: &NetworkRecord, validator: &NeuronRecord) -> Option<Vec<Row>> {
-    if !validator.is_validator() || validator.program.is_none() || validator.is_idle() {
+    if !validator.is_validator() || !validator.runs_program() {
         return None;
     }
 

@@ -82,7 +82,7 @@ async fn refusal(
     validator: &NeuronRecord,
     call: Call,
 ) -> Result<Option<ApiError>, ApiError> {
-    let key = parse_secret(&spelled(&validator.uri, validator.sdk == Some(true)));
+    let key = parse_secret(&spelled(&validator.uri, validator.has_sdk_key()));
     let key = key.map_err(|error| ApiError::invalid(error, "Start a new network."))?;
 
     match client.dry_run(&client.signer(key).sign(call).await?).await {
@@ -117,11 +117,7 @@ pub fn rate_limit_warning(netuid: u16, tempo: u64, limit: u64) -> Option<String>
 /// What a user should know about the custom validators of a network that has just started.
 pub(crate) async fn warnings(client: &Client, record: &NetworkRecord) -> Result<Vec<String>, ApiError> {
     let mut all = Vec::new();
-    for neuron in record
-        .neurons
-        .iter()
-        .filter(|neuron| neuron.is_validator() && neuron.program.is_some() && !neuron.is_idle())
-    {
+    for neuron in record.neurons.iter().filter(|neuron| neuron.is_validator() && neuron.runs_program()) {
         let netuid = neuron.netuid;
         let tempo = client.subnet(netuid).await?.tempo;
         let limit: u64 = client.parameter(Some(netuid), ParamId::weights_set_rate_limit).await?;

@@ -1,7 +1,10 @@
 //! Deserializes a file, and adds hints to the parser's errors.
 
 use super::{Document, HarnessError, Value, lints, nearest};
-use crate::scenario::pasted;
+use crate::{
+    network_file::top_level::{Shape, TopLevelKey},
+    scenario::pasted,
+};
 use serde::de::DeserializeOwned;
 use taonet_chain::genesis::runtime::read_toml;
 
@@ -36,15 +39,17 @@ fn unreadable(file: &Document, span: Option<std::ops::Range<usize>>, message: &s
     HarnessError::at(text, at, hinted.unwrap_or_else(|| with_nearest(message)))
 }
 
+fn has_shape(name: &str, shape: Shape) -> bool {
+    TopLevelKey::named(name).is_some_and(|key| key.shape == shape)
+}
+
 /// The top-level key that the parser has found inside a table. In TOML, a key that is appended to a file belongs to
 /// the file's last table.
 fn misplaced_key<'m>(text: &str, at: usize, message: &'m str) -> Option<&'m str> {
     let key = message.strip_prefix("unknown field `")?.split('`').next()?;
     let is_below_header = text.get(..at)?.lines().any(|line| line.trim_start().starts_with('['));
 
-    (is_below_header
-        && ["runtime", "revision", "seed", "schema", "isolate", "share", "start_timeout"].contains(&key))
-    .then_some(key)
+    (is_below_header && (key == "schema" || has_shape(key, Shape::Value))).then_some(key)
 }
 
 /// If the TOML parser's message is about an unknown name, appends the most similar expected name as a suggestion.
@@ -72,7 +77,7 @@ fn hint(file: &Document, at: usize, message: &str) -> Option<String> {
 
     let is_list = |name: &str| {
         let last = name.rsplit('.').next().unwrap_or_default().trim();
-        ["subnet", "service", "account", "at", "assert", "validators", "miners", "trades"].contains(&last)
+        has_shape(last, Shape::List) || ["at", "assert", "validators", "miners", "trades"].contains(&last)
     };
     let mentions = |key: &str| message.contains(&format!("`{key}`"));
 

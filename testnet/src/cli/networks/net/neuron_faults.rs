@@ -72,8 +72,7 @@ pub(super) async fn change(
 
     // Faults are applied at an address that only this neuron uses. A built-in neuron gets one on its first fault,
     // and must restart to use it.
-    if neuron.program.is_none() && OwnLink::of(neuron).is_none() && neuron_ports::are_possible(record).await?
-    {
+    if neuron.is_built_in() && OwnLink::of(neuron).is_none() && neuron_ports::are_possible(record).await? {
         neuron_ports::open(record, &[neuron]).await?;
         if neuron.is_running() {
             output.note(format!("restarting the built-in neuron {name} to assign it an RPC address"));
@@ -84,7 +83,7 @@ pub(super) async fn change(
 
     neuron_links::change(record, name, &change).await?;
     let row = traffic::traffic(record).await.into_iter().find(|row| row.name == name).unwrap_or_default();
-    if row.connections == 0 && !row.is_partial && record.neurons[index].program.is_some() {
+    if row.connections == 0 && !row.is_partial && !record.neurons[index].is_built_in() {
         output.warn(pastable(format!(
             "{name} has not connected to its assigned RPC address, so the fault has no effect yet; \
              check with `taonet net show`"

@@ -68,7 +68,7 @@ fn why_unpaid(record: &NetworkRecord, height: u64) -> Result<Vec<String>, CliErr
         let mut miners = Vec::from_iter(
             record.neurons.iter().filter(|neuron| neuron.netuid == netuid && neuron.is_miner()),
         );
-        miners.sort_by_key(|miner| (miner.is_idle(), miner.program.is_none()));
+        miners.sort_by_key(|miner| (miner.is_idle(), miner.is_built_in()));
 
         let unpaid = miners
             .iter()

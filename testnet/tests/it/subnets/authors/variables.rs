@@ -104,6 +104,24 @@ fn a_value_can_name_each_variable_that_taonet_gives() {
 }
 
 #[test]
+fn a_command_of_run_gets_the_values_that_the_neurons_program_gets() {
+    let home = Home::new();
+    let env = "NETUID_COPY = '${TAONET_NETUID}', PORTS = '${TAONET_SDK_PORTS}', KEY = '${TAONET_KEY_FILE}'";
+    let miner = format!("{{ name = 'mia', wait = false, command = 'SHOW', env = {{ {env} }} }}");
+    let file =
+        project(&home, &format!("network.authorities = 1\n[[subnet]]\nname = 's'\nminers = [{miner}]"));
+    home.up(&["--setup", &file]);
+    let of_program = seen(&home, "mia");
+    assert_eq!([&of_program["NETUID_COPY"], &of_program["PORTS"]], ["1", &of_program["TAONET_SDK_PORTS"]]);
+
+    let of_run = &run(&home, "run --neuron mia")["environment"];
+    for name in ["NETUID_COPY", "PORTS", "KEY"] {
+        assert_eq!(text(of_run, name), of_program[name]);
+    }
+    assert!(of_run["TAONET_KEY_FILE"].is_null() && of_run["HOME"].is_null(), "{of_run}");
+}
+
+#[test]
 fn a_wrong_name_is_refused_with_its_line_before_anything_starts() {
     let home = Home::new();
     for (service, miner, says) in [

@@ -166,7 +166,7 @@ fn network(seed: u64) -> Result<Builder> {
         miners = [{{ name = 'val-a', coldkey = 'farm' }}, {{ name = 'BOB' }}, {{ name = 'late', joins = 11 }}]"
     );
 
-    let mut setup = read(&file)?.scenario.setup();
+    let mut setup = read(&file)?.scenario.setup;
     for miner in &mut setup.subnets[1].miners {
         miner.policy = pick(random, &POLICIES[..3]).parse()?;
     }

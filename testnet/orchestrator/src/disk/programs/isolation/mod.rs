@@ -26,10 +26,7 @@ pub(crate) mod workdir;
 use crate::{
     base::{IsolationDir, system_failure, unwritable},
     disk::{
-        records::{
-            programs::Program,
-            record::{NetworkRecord, NeuronRecord},
-        },
+        records::{programs::Program, record::NetworkRecord},
         storage::folders::set_aside,
     },
 };
@@ -150,11 +147,6 @@ fn prepare_locked(record: &NetworkRecord, dir: &IsolationDir, settings: Settings
         changes::watch(dir, &copied).and_then(|()| changes::watch(dir, &projects)).map_err(unwritable)?;
     }
     Ok(())
-}
-
-/// Whether the neuron has a command of the user to run.
-pub fn runs_program(neuron: &NeuronRecord) -> bool {
-    neuron.as_program().is_some()
 }
 
 /// The folders in which the programs have saved files. Those of a test do not count.

@@ -11,8 +11,9 @@ use super::{
 use crate::{
     disk::{Inherited, NeuronRecord, ProgramSettings},
     launch::{
+        environment::Owner,
         plan::invalid,
-        variables::{Owner, Tables, named_neuron},
+        variables::{Tables, named_neuron},
     },
 };
 use serde::Serialize;
@@ -73,7 +74,7 @@ fn text(
     variables: &dyn Fn(&NeuronRecord) -> io::Result<Option<String>>,
 ) -> io::Result<String> {
     let name = &neuron.name;
-    if neuron.sdk == Some(true) {
+    if neuron.has_sdk_key() {
         return Err(invalid(format!(
             "{name} needs an official SDK wallet, which is not exported; remove it from the file, and register a \
              wallet of your own with btcli"
@@ -97,15 +98,15 @@ fn text(
         lines.push(format!("export TAONET_QUESTIONS=\"$network/{}\"", questions_file(neuron)));
     }
 
-    if let Some(program) = &neuron.program {
+    if let Some(program) = neuron.work.command() {
         lines.extend(variables(neuron)?);
         lines.push(format!("cd {}", quoted(files::utf8_path(&neuron.workdir)?)));
         lines.push(format!("exec sh -c {}\n", quoted(program)));
     } else {
         for (variable, value) in [
-            ("TAONET_METHOD", neuron.method.clone()),
+            ("TAONET_METHOD", neuron.work.method().map(str::to_owned)),
             ("TAONET_POLICY", policy(neuron, all, keyring)?),
-            ("TAONET_TIMEOUT_MS", neuron.timeout_ms.map(|timeout_ms| timeout_ms.to_string())),
+            ("TAONET_TIMEOUT_MS", neuron.work.behavior().and_then(|own| Some(own.timeout_ms?.to_string()))),
         ] {
             lines.extend(value.map(|value| format!("export {variable}={}", quoted(&value))));
         }
@@ -155,8 +156,8 @@ pub(super) fn variables(
 
 /// The neuron's policy. That of a validator may name the hotkeys of a cabal, which have been replaced.
 fn policy(neuron: &NeuronRecord, all: &[NeuronRecord], keyring: &Keyring) -> io::Result<Option<String>> {
-    let Some(text) = neuron.policy.as_ref().filter(|_| neuron.is_validator()) else {
-        return Ok(neuron.policy.clone());
+    let Some(text) = neuron.work.policy().filter(|_| neuron.is_validator()) else {
+        return Ok(neuron.work.policy().map(str::to_owned));
     };
 
     let new_address = |old: String| {
