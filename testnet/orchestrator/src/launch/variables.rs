@@ -6,7 +6,8 @@
 //! 2. A shared value may name a variable that taonet gives only to some neurons. For the other programs, that value
 //!    does not exist. Nor does a shared `PORT` for a service.
 //! 3. Any other name that has no value is an error. [`check_file`] finds it before anything starts.
-//! 4. The values reach the program, but not its wrapper, which is taonet itself.
+//! 4. [`check_file`] also refuses `$NAME` if the program gets that variable. Stored values are not checked for that.
+//! 5. The values reach the program, but not its wrapper, which is taonet itself.
 
 use super::{
     environment::{self, Environment, Owner, Site},
@@ -17,25 +18,21 @@ use crate::{
     disk::{Inherited, NetworkRecord, NeuronRecord, ProgramSettings, shim},
     observe::{connect_to, leading_node, on_chain},
 };
-use std::{collections::BTreeSet, ffi::OsString, io, process::Command};
+use std::{collections::BTreeSet, ffi::OsString, io, path::Path, process::Command};
 use taonet_api::ApiError;
 use taonet_simulator::{
     HarnessError,
     network_file::{
         NetworkSpec, Role, ServiceSpec,
-        env::{self, Env, Field, Part, Reference},
+        env::{self, Env, Field, Otherwise, Part, Reference},
         keys::{self, KeyName},
     },
     scenario::Document,
 };
+use taonet_support::{files, text::quoted};
 
 /// The Python package lists the names of a test's `env=` in this variable, with commas.
 const OF_TEST: &str = "TAONET_TEST_VARIABLES";
-
-/// Whether a program in this role can have a variable without the file.
-fn may_get(role: Role, name: &str, inherited: &Inherited) -> bool {
-    environment::is_for(role, name) || inherited.get(name).is_some()
-}
 
 impl Owner<'_> {
     fn role(self) -> Option<Role> {
@@ -61,14 +58,35 @@ pub(crate) struct Fault {
     name: String,
     /// The index of the table that has it. That of the program itself comes last.
     table: usize,
-    sentence: String,
+    cause: Cause,
+}
+
+enum Cause {
+    /// The value names a variable that the program lacks. With `${NAME:?message}`, an empty one counts too.
+    Unset {
+        variable: String,
+        message: Option<String>,
+    },
+    Other(String),
 }
 
 impl From<Fault> for io::Error {
-    fn from(Fault { name, sentence, .. }: Fault) -> io::Error {
-        io::Error::new(io::ErrorKind::InvalidInput, format!("cannot set {name}: {sentence}"))
+    fn from(Fault { name, cause, .. }: Fault) -> io::Error {
+        io::Error::new(io::ErrorKind::InvalidInput, format!("cannot set {name}: {}", cause.sentence()))
     }
 }
+
+impl From<env::Unresolved<'_>> for Fault {
+    fn from(env::Unresolved { name, table, sentence }: env::Unresolved<'_>) -> Fault {
+        Fault { name: name.to_owned(), table, cause: Cause::Other(sentence) }
+    }
+}
+
+/// Gives the value of a variable that the file does not set; `None` if the program does not get it.
+type Gets<'g> = &'g dyn Fn(&str) -> io::Result<Option<OsString>>;
+
+/// Gives a fact about a service or a neuron.
+type Knows<'k> = &'k dyn Fn(&Reference) -> Result<OsString, String>;
 
 impl<'e> Tables<'e> {
     pub(crate) fn of(
@@ -84,12 +102,8 @@ impl<'e> Tables<'e> {
         Tables { shared: [&settings.of_file].into_iter().chain(of_subnet).collect(), own, role: owner.role() }
     }
 
-    /// The variables that these tables set. `fill` gives the value of each part, or `None` for an unknown variable.
-    pub(crate) fn resolve(
-        &self,
-        inherited: &Inherited,
-        fill: impl Fn(&Part) -> Result<Option<OsString>, String>,
-    ) -> Result<Vec<(String, OsString)>, Fault> {
+    /// The tables in force, the nearest last. What a test has set is among them.
+    pub(crate) fn in_force(&self, inherited: &Inherited) -> Vec<Env> {
         let mut tables = Vec::from_iter(self.shared.iter().copied().chain(self.own).cloned());
         if self.role == Some(Role::Service) {
             for table in &mut tables {
@@ -104,52 +118,65 @@ impl<'e> Tables<'e> {
             }
         }
         tables.push(of_test);
+        tables
+    }
 
+    /// The variables that these tables set.
+    fn resolve(
+        &self,
+        inherited: &Inherited,
+        gets: Gets<'_>,
+        knows: Knows<'_>,
+    ) -> Result<Vec<(String, OsString)>, Fault> {
         // A neuron without a value for `${PORT}` would miss a service's address, and turn to its default.
         let may_lack = |name: &str| is_of_some(name) && (name != ServiceSpec::PORT || self.role.is_none());
-        let is_lacking = |part: &Part| {
-            matches!(part, Part::Variable(name) if may_lack(name)) && matches!(fill(part), Ok(None))
+        let is_for_others = |fault: &&Fault| {
+            fault.table < self.shared.len()
+                && matches!(&fault.cause, Cause::Unset { variable, .. } if may_lack(variable))
         };
-        loop {
-            let settings = env::settings(&Vec::from_iter(&tables)).map_err(|fault| Fault {
-                name: fault.name.into(),
-                table: fault.table,
-                sentence: fault.sentence,
-            })?;
 
-            let mut for_others = Vec::new();
-            for setting in settings.iter().filter(|setting| setting.table < self.shared.len()) {
-                if setting.parts.iter().copied().any(is_lacking) {
-                    for_others.push((setting.table, setting.name.to_owned()));
-                }
-            }
+        let mut tables = self.in_force(inherited);
+        loop {
+            let fill =
+                |env::Setting { name, table, parts }: env::Setting<'_>| match filled(&parts, gets, knows) {
+                    Ok(value) => Ok((name.to_owned(), value)),
+                    Err(cause) => Err(Fault { name: name.to_owned(), table, cause }),
+                };
+            let values = Vec::from_iter(env::settings(&Vec::from_iter(&tables))?.into_iter().map(fill));
+
+            let for_others =
+                Vec::from_iter(values.iter().filter_map(|value| value.as_ref().err()).filter(is_for_others));
             if for_others.is_empty() {
-                return settings.iter().map(|setting| filled(setting, &fill)).collect();
+                return values.into_iter().collect();
             }
 
             // Without these values, a name may mean something else, such as the `PORT` that a service gets anyway.
-            for (table, name) in for_others {
-                tables[table].unset(&name);
+            for Fault { name, table, .. } in for_others {
+                tables[*table].unset(name);
             }
         }
     }
 }
 
-/// The name and the value of a variable. `fill` is that of [`Tables::resolve`].
-fn filled(
-    setting: &env::Setting<'_>,
-    fill: &impl Fn(&Part) -> Result<Option<OsString>, String>,
-) -> Result<(String, OsString), Fault> {
-    let fault = |sentence: String| Fault { name: setting.name.to_owned(), table: setting.table, sentence };
-
-    let mut value = OsString::new();
-    for &part in &setting.parts {
-        match (fill(part).map_err(fault)?, part) {
-            (None, Part::Variable(unknown)) => return Err(fault(why_unknown(unknown))),
-            (piece, _) => value.push(piece.unwrap_or_default()),
+/// The value of these parts.
+fn filled(parts: &[Part], gets: Gets<'_>, knows: Knows<'_>) -> Result<OsString, Cause> {
+    let piece = |part: &Part| match part {
+        Part::Text(text) => Ok(text.into()),
+        Part::Member(reference) => knows(reference).map_err(Cause::Other),
+        Part::Variable(name) => {
+            let value = gets(name).map_err(|error| Cause::Other(error.to_string()))?;
+            value.ok_or_else(|| Cause::Unset { variable: name.clone(), message: None })
         }
-    }
-    Ok((setting.name.to_owned(), value))
+        Part::Checked { name, value, otherwise } => match (filled(value, gets, knows), otherwise) {
+            (Ok(value), _) if !value.is_empty() => Ok(value),
+            (Err(other @ Cause::Other(_)), _) => Err(other),
+            (_, Otherwise::Default(default)) => filled(default, gets, knows),
+            (_, Otherwise::Fail(message)) => {
+                Err(Cause::Unset { variable: name.clone(), message: Some(message.clone()) })
+            }
+        },
+    };
+    parts.iter().map(piece).collect()
 }
 
 /// Whether taonet gives this variable to some programs.
@@ -157,25 +184,50 @@ fn is_of_some(name: &str) -> bool {
     [Role::Service, Role::Miner, Role::Validator].into_iter().any(|role| environment::is_for(role, name))
 }
 
-fn why_unknown(name: &str) -> String {
-    if name == ServiceSpec::PORT {
-        return "only a service has a PORT; name that service, as in `${api.port}`".to_owned();
+impl Cause {
+    fn sentence(self) -> String {
+        let (name, message) = match self {
+            Cause::Other(sentence) => return sentence,
+            Cause::Unset { variable, message } => (variable, message),
+        };
+
+        match message.as_deref() {
+            _ if name == ServiceSpec::PORT => {
+                "only a service has a PORT; name that service, as in `${api.port}`".to_owned()
+            }
+            _ if environment::OF_KEYS.contains(&name.as_str()) => format!(
+                "only a neuron has {name}; to sign for the neuron judge, use `${{judge.wallet_path}}` as the path of \
+                 the wallet, `judge` as its name, and `default` as its hotkey"
+            ),
+            _ if is_of_some(&name) => {
+                format!("taonet gives {name} to other programs, but not to this one; write its value instead")
+            }
+            Some("") => {
+                format!("the variable {name} is empty or not set; set it under `env` or in your shell")
+            }
+            Some(message) => format!("the variable {name} is empty or not set: {message}"),
+            None => format!(
+                "the variable {name} is not set; set it under `env` or in your shell, or write `$${{` for the text `${{`"
+            ),
+        }
     }
-    if is_of_some(name) {
-        return format!(
-            "taonet gives {name} to other programs, but not to this one; write its value instead"
-        );
-    }
-    format!(
-        "the variable {name} is not set; set it under `env` or in your shell, or write `$${{` for the text `${{`"
-    )
 }
 
-/// Checks that each program of a file gets all the variables that its values name.
+/// Tells a check what a program in this role will get. A variable of taonet has no value yet, but will not be empty.
+fn will_get(role: Role, name: &str, inherited: &Inherited) -> Option<OsString> {
+    if environment::is_for(role, name) { Some(name.into()) } else { inherited.get(name).map(Into::into) }
+}
+
+/// Checks that each program of a file gets all the variables that its values name. A `.env` may lie in `folders`.
 ///
 /// # Errors
-/// The first unknown name, with its line.
-pub fn check_file(file: &Document, setup: &NetworkSpec, inherited: &Inherited) -> Result<(), HarnessError> {
+/// The first unknown name or `$NAME`, with its line.
+pub fn check_file(
+    file: &Document,
+    setup: &NetworkSpec,
+    inherited: &Inherited,
+    folders: &[&Path],
+) -> Result<(), HarnessError> {
     if !setup.has_env() {
         return Ok(());
     }
@@ -183,19 +235,60 @@ pub fn check_file(file: &Document, setup: &NetworkSpec, inherited: &Inherited) -
     for program in
         setup.programs().iter().filter(|program| program.command.is_some_and(|text| !text.is_empty()))
     {
+        let gets = |name: &str| will_get(program.role, name, inherited);
+        check_bare_names(file, &program.tables, |name| gets(name).is_some())?;
+
         let mut shared = Vec::from_iter(program.tables.iter().map(|(_, table)| *table));
         let tables = Tables { own: shared.pop(), shared, role: Some(program.role) };
-        let fill = |part: &Part| match part {
-            Part::Variable(name) if !may_get(program.role, name, inherited) => Ok(None),
-            _ => Ok(Some(OsString::new())),
-        };
+        let resolved =
+            tables.resolve(inherited, &|name| Ok(gets(name)), &|member| Ok(member.to_string().into()));
 
-        if let Err(Fault { name, table, sentence }) = tables.resolve(inherited, fill) {
+        if let Err(Fault { name, table, cause }) = resolved {
             let path = program.tables.get(table).map_or("env", |(path, _)| path);
+            let sentence = how_to_load(&cause, folders).unwrap_or_else(|| cause.sentence());
             return Err(file.error_at(&format!("{path}.{name}"), sentence));
         }
     }
     Ok(())
+}
+
+/// Refuses `$NAME` in these tables, if they set that variable or the program `has` it anyway.
+fn check_bare_names(
+    file: &Document,
+    tables: &[(String, &Env)],
+    has: impl Fn(&str) -> bool,
+) -> Result<(), HarnessError> {
+    let is_variable = |name: &&str| has(name) || tables.iter().any(|(_, table)| table.sets(name));
+    for (path, table) in tables {
+        for (variable, part) in table.parts() {
+            if let Some(name) = part.bare_names().into_iter().find(is_variable) {
+                let sentence = format!(
+                    "`${name}` would stay text, because no shell reads this value; write `${{{name}}}` for the \
+                     variable, or `$${{{name}}}` to leave it to a later shell"
+                );
+                return Err(file.error_at(&format!("{path}.{variable}"), sentence));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The error for a missing variable that a `.env` in one of these folders sets.
+fn how_to_load(cause: &Cause, folders: &[&Path]) -> Option<String> {
+    let Cause::Unset { variable, .. } = cause else { return None };
+    let sets_it = |line: &str| {
+        line.split_once('=').is_some_and(|(name, _)| name.trim().trim_prefix("export ").trim() == variable)
+    };
+
+    // A password manager may provide `.env` as a pipe, which would block.
+    let mut all = folders.iter().map(|folder| folder.join(".env")).filter(|file| file.is_file());
+    let file = all.find(|file| {
+        !is_of_some(variable) && files::read(file).is_ok_and(|text| text.lines().any(sets_it))
+    })?;
+    let file = quoted(&std::path::absolute(file).ok()?.to_string_lossy());
+    Some(format!(
+        "the variable {variable} is not set, and taonet does not read `.env`; load it first: set -a; . {file}; set +a"
+    ))
 }
 
 /// The neuron that a value names. One that works on several subnets has the same keys on each.
@@ -219,9 +312,9 @@ pub(crate) fn check_members(network: &NetworkRecord, settings: &ProgramSettings)
     Ok(())
 }
 
-fn fact(network: &NetworkRecord, Reference { name, field }: &Reference) -> Result<String, String> {
+fn fact(network: &NetworkRecord, Reference { name, field }: &Reference) -> Result<OsString, String> {
     if let Some(service) = network.services.iter().find(|service| service.name == *name) {
-        return Ok(service.port.to_string());
+        return Ok(service.port.to_string().into());
     }
 
     let neuron = named_neuron(&network.neurons, name)?;
@@ -230,8 +323,12 @@ fn fact(network: &NetworkRecord, Reference { name, field }: &Reference) -> Resul
         Field::Hotkey => ("hotkey", Some(neuron.hotkey.clone())),
         Field::Coldkey => ("coldkey", neuron.coldkey().map(|account| account.to_string())),
         Field::Uid => ("UID", neuron.uid.map(|uid| uid.to_string())),
+        Field::WalletPath if neuron.is_built_in() => {
+            ("wallet; give it a `command`, which may be `false`", None)
+        }
+        Field::WalletPath => return Ok(network.dir.clone().into()),
     };
-    value.ok_or_else(|| format!("{name} has no {what}"))
+    value.map(Into::into).ok_or_else(|| format!("{name} has no {what}"))
 }
 
 /// Asks the chain for the UIDs that the file names. A neuron that has lost its UID keeps the last one in `network`.
@@ -274,11 +371,8 @@ pub fn of(
     gets: impl Fn(&str) -> io::Result<Option<OsString>>,
 ) -> io::Result<Vec<(String, OsString)>> {
     let settings = ProgramSettings::read(network)?;
-    let mut all = Tables::of(&settings, owner, &network.neurons).resolve(inherited, |part| match part {
-        Part::Text(text) => Ok(Some(text.into())),
-        Part::Variable(name) => gets(name).map_err(|error| error.to_string()),
-        Part::Member(reference) => fact(network, reference).map(|value| Some(value.into())),
-    })?;
+    let tables = Tables::of(&settings, owner, &network.neurons);
+    let mut all = tables.resolve(inherited, &gets, &|reference| fact(network, reference))?;
 
     for (_, value) in all.iter_mut().filter(|(name, _)| name == shim::PYTHON_PATH) {
         *value = shim::in_front_of(network, value)?;
@@ -292,7 +386,7 @@ pub(crate) fn check(network: &NetworkRecord, owner: Owner<'_>) -> Result<(), Api
     let Some(role) = owner.role().filter(|_| !runs_nothing) else { return Ok(()) };
 
     let inherited = Inherited::of(&network.folder()).map_err(unreadable)?;
-    match of(network, owner, &inherited, |name| Ok(may_get(role, name, &inherited).then(OsString::new))) {
+    match of(network, owner, &inherited, |name| Ok(will_get(role, name, &inherited))) {
         Err(error) if error.kind() == io::ErrorKind::InvalidInput => Err(ApiError::invalid(
             error,
             "Correct `env` in the network file, or give the network what it names.",

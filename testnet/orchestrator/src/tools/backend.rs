@@ -88,7 +88,7 @@ pub fn check(checked: &Checked) -> Result<(), HarnessError> {
     scenario::read::lints::check_folders(&checked.file)?;
 
     let options = Options { held: true, ..Options::of(checked.scenario.setup.clone()) };
-    variables::check_file(&checked.file, &checked.scenario.setup, &Inherited::of_caller())?;
+    variables::check_file(&checked.file, &checked.scenario.setup, &Inherited::of_caller(), &[])?;
     options.check_processes().map_err(HarnessError::backend)?;
     options.check_count().map_err(HarnessError::backend)
 }

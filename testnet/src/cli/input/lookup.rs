@@ -318,8 +318,15 @@ impl Source {
     }
 
     /// Checks that the programs of this file's network get all the variables that its values name.
-    pub(crate) fn check_variables(&self, setup: &NetworkSpec, inherited: &Inherited) -> Result<(), CliError> {
-        variables::check_file(&self.document, setup, inherited).map_err(|error| self.invalid(&error))
+    pub(crate) fn check_variables(
+        &self,
+        setup: &NetworkSpec,
+        inherited: &Inherited,
+        workdir: Option<&Path>,
+    ) -> Result<(), CliError> {
+        let folders = Vec::from_iter([self.folder.as_path()].into_iter().chain(workdir));
+        variables::check_file(&self.document, setup, inherited, &folders)
+            .map_err(|error| self.invalid(&error))
     }
 
     fn check_current(&self) -> Result<(), CliError> {

@@ -142,6 +142,7 @@ pub(super) async fn apply_edits(
     source.check_variables(
         &setup,
         &inherited.map_err(|error| system("failed to read the network's folder", &error))?,
+        applied.workdir.as_deref().map(Path::new),
     )?;
 
     let is_partial = fixed_part(&source) != stored.fixed_part;

@@ -145,7 +145,7 @@ impl DrillCommand {
         let source = Source::read(&self.setup)?;
         let wrong = |what: String, hint: &str| CliError::usage(format!("{}: {what}", source.name), hint);
         let mut setup = source.setup()?;
-        source.check_variables(&setup, &Inherited::of_caller())?;
+        source.check_variables(&setup, &Inherited::of_caller(), None)?;
 
         setup.subnets = setup.subnets.drain(..).map(adapted).collect();
 

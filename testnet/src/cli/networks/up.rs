@@ -461,7 +461,7 @@ impl Up {
         if let Some((source, setup)) = source.as_ref().zip(options.setup.as_ref()) {
             options.check_count().map_err(|what| wrong(what, ""))?;
             if !self.bare {
-                source.check_variables(setup, &Inherited::of_caller())?;
+                source.check_variables(setup, &Inherited::of_caller(), self.workdir.as_deref())?;
             }
         }
 

@@ -86,7 +86,7 @@ pub fn options(setup: NetworkSpec, folder: PathBuf) -> Result<Options, String> {
 /// Checks that a file needs nothing that only the programs of one computer can know of each other.
 ///
 /// # Errors
-/// Fails if it has a service, or names a port.
+/// Fails if it has a service, or names a port or a wallet.
 pub fn check_distributable(setup: &NetworkSpec) -> Result<(), String> {
     let why = "on several hosts no command knows where the others run, or when they are ready";
     if let Some(service) = setup.services.first() {
@@ -98,10 +98,15 @@ pub fn check_distributable(setup: &NetworkSpec) -> Result<(), String> {
 
     let programs = setup.programs();
     let mut parts = programs.iter().flat_map(|program| &program.tables).flat_map(|(_, table)| table.parts());
-    match parts.find(|(_, part)| matches!(part, Part::Member(named) if named.field == Field::Port)) {
-        Some((variable, _)) => Err(format!("{variable} names a port, but {why}; write the address instead")),
-        None => Ok(()),
-    }
+    parts.try_for_each(|(variable, part)| match part {
+        Part::Member(named) if named.field == Field::Port => {
+            Err(format!("{variable} names a port, but {why}; write the address instead"))
+        }
+        Part::Member(named) if named.field == Field::WalletPath => Err(format!(
+            "{variable} names a wallet, but only its neuron's host has that; use `${{BT_WALLET_PATH}}`"
+        )),
+        _ => Ok(()),
+    })
 }
 
 /// Writes the folder of the node or neuron `name`, and returns the command that runs the node or neuron. A miner

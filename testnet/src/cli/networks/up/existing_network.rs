@@ -297,7 +297,7 @@ impl Up {
         let source = self.source()?;
         let setup = source.as_ref().map(Source::setup_of_any_age).transpose()?;
         if let Some((source, setup)) = source.as_ref().zip(setup.as_ref()).filter(|_| !self.bare) {
-            source.check_variables(setup, &Inherited::of_caller())?;
+            source.check_variables(setup, &Inherited::of_caller(), self.workdir.as_deref())?;
         }
 
         let options = Options {

@@ -46,7 +46,7 @@ fn the_nearest_value_wins_and_can_name_members_and_variables() {
         AXON = "${BT_AXON_PORT}"
         PORT = "${BT_AXON_PORT}"
         FACTS = "${api.port} ${mia.port} ${judge.hotkey} ${judge.coldkey} ${mia.uid}"
-        PLAIN = "$${HOME} $HOME `id` 'a'"
+        PLAIN = "$${HOME} $$HOME $_ $NO_SUCH_VARIABLE 5$ `id` 'a'"
         PYTHONPATH = "stubs"
         [[subnet]]
         name = "s"
@@ -62,7 +62,7 @@ fn the_nearest_value_wins_and_can_name_members_and_variables() {
 
     assert_eq!([&api, &max, &mia].map(|one| &one["LEVEL"]), ["file", "subnet", "own"]);
     assert_eq!(mia["LIST"], "subnet:file:shell");
-    assert_eq!(mia["PLAIN"], "${HOME} $HOME `id` 'a'");
+    assert_eq!(mia["PLAIN"], "${HOME} $$HOME $_ $NO_SUCH_VARIABLE 5$ `id` 'a'");
     assert_eq!(mia["CACHE"], format!("{}/c", mia["HOME"]));
     assert_eq!(mia["PYTHONPATH"], format!("{}:stubs", mia["TAONET_SHIM"]));
     assert_eq!((&max["AXON"], api.get("AXON")), (&max["BT_AXON_PORT"], None));
@@ -104,6 +104,40 @@ fn a_value_can_name_each_variable_that_taonet_gives() {
 }
 
 #[test]
+fn a_default_replaces_a_variable_that_is_unset_or_empty() {
+    let home = Home::new();
+    let file = project(
+        &home,
+        r#"network.authorities = 1
+        service = [{ name = "api", command = 'SHOW' }]
+        [env]
+        ALL = "${SET:-a} ${EMPTY:-b} ${UNSET:-c:${api.port}} ${SET:?} ${BT_AXON_PORT:-none} ${SET:-${UNSET}}"
+        LEVEL = "${LEVEL:-info}""#,
+    );
+    run_with(&home, &[("SET", "1"), ("EMPTY", "")], &format!("up -d --no-sync --setup {file}"));
+    let api = seen(&home, "service");
+    assert_eq!([&api["ALL"], &api["LEVEL"]], [&format!("1 b c:{} 1 none 1", api["PORT"]), "info"]);
+}
+
+#[test]
+fn a_service_can_open_the_wallet_of_a_neuron() {
+    let home = Home::new();
+    let file = |command: &str| {
+        let service = "{ name = 'proxy', command = 'SHOW', env.WALLETS = '${judge.wallet_path}' }";
+        let subnet =
+            format!("{{ name = 's', validators = [{{ name = 'judge', stake = '1000'{command} }}] }}");
+        project(&home, &format!("network.authorities = 1\nservice = [{service}]\nsubnet = [{subnet}]"))
+    };
+    refused(&home, &format!("up -d --no-sync --setup {}", file("")), "judge has no wallet");
+
+    let network = home.up(&["--setup", &file(", command = false")]);
+    let wallets = &seen(&home, "service")["WALLETS"];
+    assert_eq!(*wallets, text(&run(&home, "run --neuron judge")["environment"], "BT_WALLET_PATH"));
+    let hotkey = fs::read_to_string(format!("{wallets}/judge/hotkeys/default")).expect("a key file");
+    assert!(hotkey.contains(&network["neurons"][0]["hotkey"].to_string()), "{hotkey}");
+}
+
+#[test]
 fn a_command_of_run_gets_the_values_that_the_neurons_program_gets() {
     let home = Home::new();
     let env = "NETUID_COPY = '${TAONET_NETUID}', PORTS = '${TAONET_SDK_PORTS}', KEY = '${TAONET_KEY_FILE}'";
@@ -124,9 +158,24 @@ fn a_command_of_run_gets_the_values_that_the_neurons_program_gets() {
 #[test]
 fn a_wrong_name_is_refused_with_its_line_before_anything_starts() {
     let home = Home::new();
+    project(&home, "");
+    write(&home, "project/.env", "# NO_SUCH_VARIABLE=1\nexport DB_USER=ann\n");
+
     for (service, miner, says) in [
         ("", "env.A = '${apu.port}'", "line 6, … there is no service or neuron `apu`; did you mean `api`?"),
         ("", "env.A = '${NO_SUCH_VARIABLE}'", "line 6, … the variable NO_SUCH_VARIABLE is not set"),
+        ("", "env.A = '$HOME/x'", "line 6, … `$HOME` would stay text … `${HOME}` … `$${HOME}`"),
+        ("", "env.A = 'state/$BT_WALLET_NAME'", "`${BT_WALLET_NAME}`"),
+        ("", "env = { A = '${C:-$B}', B = 'b' }", "`${B}`"),
+        (
+            "",
+            "env.A = '${NO_SUCH_VARIABLE:?ask Ann}'",
+            "line 6, … NO_SUCH_VARIABLE is empty or not set: ask Ann",
+        ),
+        ("", "env = { A = '${B:?}', B = '' }", "B is empty or not set"),
+        ("", "env.A = '${B:-${apu.port}}'", "did you mean `api`?"),
+        ("", "env.A = '${DB_USER}'", "does not read `.env` … set -a; . … project/.env; set +a"),
+        ("env.A = '${BT_WALLET_PATH}'", "", "line 2, … `${judge.wallet_path}`"),
         ("env.PORT = 8000", "", "line 2, … a service gets a free PORT"),
         ("", "env.A = '${api.hotkey}'", "api is a service, so it has only a port"),
         ("", "env = { A = '${B}', B = '${A}' }", "A is defined through itself"),
@@ -272,7 +321,7 @@ fn an_exported_script_sets_the_variables() {
     let file = project(
         &home,
         r#"network.authorities = 1
-        env = { A = "it's ${OUTER} $x", OUTER = "in:${OUTER}" }
+        env = { A = "it's ${OUTER} $x ${UNSET:-a'{\"}`  $y} ${OUTER:-no} ${B:-b}", B = "", OUTER = "in:${OUTER:?}" }
         [[subnet]]
         name = "s"
         miners = [{ name = "bo" }, { name = "mia", command = 'echo "$A" $U', env = { U = "${mia.uid}" } }]"#,
@@ -280,7 +329,7 @@ fn an_exported_script_sets_the_variables() {
     let folder = home.0.path().join("exported");
     run(&home, &format!("export nodes {} --setup {file}", folder.display()));
     let script = Command::new(folder.join("neurons/mia.sh")).env("OUTER", "out").output().expect("it runs");
-    assert_eq!(String::from_utf8_lossy(&script.stdout), "it's in:out $x 1\n");
+    assert_eq!(String::from_utf8_lossy(&script.stdout), "it's in:out $x a'{\"}`  $y in:out b 1\n");
 }
 
 #[test]

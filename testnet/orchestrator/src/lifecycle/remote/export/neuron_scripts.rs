@@ -13,7 +13,7 @@ use crate::{
     launch::{
         environment::Owner,
         plan::invalid,
-        variables::{Tables, named_neuron},
+        variables::{Fault, Tables, named_neuron},
     },
 };
 use serde::Serialize;
@@ -22,7 +22,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_chain::Genesis;
-use taonet_simulator::network_file::env::{Field, Part, Reference};
+use taonet_simulator::network_file::env::{self, Field, Otherwise, Part, Reference};
 use taonet_subnets::neurons::Policy;
 use taonet_support::{files, text::quoted};
 
@@ -115,7 +115,7 @@ fn text(
     Ok(lines.join("\n"))
 }
 
-/// The line that sets the file's `env` for a neuron. The shell fills in the variables that a value names.
+/// The lines that set the file's `env` for a neuron. The shell fills in the variables that a value names.
 pub(super) fn variables(
     neuron: &NeuronRecord,
     all: &[NeuronRecord],
@@ -135,23 +135,73 @@ pub(super) fn variables(
             Field::Hotkey => account(&named.uri).map(|hotkey| hotkey.to_string()),
             Field::Coldkey => account(&named.coldkey_uri).map(|coldkey| coldkey.to_string()),
             Field::Uid => uid().map(|uid| uid.to_string()),
-            Field::Port => None,
+            Field::Port | Field::WalletPath => None,
         };
         value.ok_or_else(|| format!("an exported network does not know that of {name}"))
     };
-    let in_shell = |part: &Part| match part {
-        Part::Text(text) if text.is_empty() => Ok(String::new()),
-        Part::Text(text) => Ok(quoted(text)),
-        Part::Variable(name) => Ok(format!("\"${{{name}?}}\"")),
-        Part::Member(reference) => fact(reference),
-    };
 
-    let tables = Tables::of(settings, Owner::Neuron(neuron), all);
-    let set = tables.resolve(&Inherited::of_caller(), |part| in_shell(part).map(|text| Some(text.into())))?;
+    let tables = Tables::of(settings, Owner::Neuron(neuron), all).in_force(&Inherited::of_caller());
+    let mut shell = ShellWords { fact: &fact, lines: Vec::new() };
+    let mut assignments = Vec::new();
+    for env::Setting { name, parts, .. } in env::settings(&Vec::from_iter(&tables)).map_err(Fault::from)? {
+        let word = shell.word(&parts).map_err(|why| invalid(format!("cannot set {name}: {why}")))?;
+        assignments.push(format!("{name}={word}"));
+    }
 
     // One command sets them all, so each value sees the variables as they were before.
-    let assignments = Vec::from_iter(set.iter().map(|(name, value)| format!("{name}={}", value.display())));
-    Ok((!set.is_empty()).then(|| format!("export {}", assignments.join(" "))))
+    shell.lines.push(format!("export {}", assignments.join(" ")));
+    Ok((!assignments.is_empty()).then(|| shell.lines.join("\n")))
+}
+
+/// Translates the values of `env` for a shell.
+struct ShellWords<'f> {
+    fact: &'f dyn Fn(&Reference) -> Result<String, String>,
+    /// What must run before the words are used.
+    lines: Vec<String>,
+}
+
+impl ShellWords<'_> {
+    fn word(&mut self, parts: &[Part]) -> Result<String, String> {
+        let mut word = String::new();
+        for part in parts {
+            word += &match part {
+                Part::Text(text) => double_quoted(text),
+                Part::Variable(name) => format!("\"${{{name}?}}\""),
+                Part::Member(reference) => (self.fact)(reference)?,
+                Part::Checked { value, otherwise, .. } => {
+                    let name = self.variable_with(value)?;
+                    match otherwise {
+                        Otherwise::Default(default) => format!("\"${{{name}:-{}}}\"", self.word(default)?),
+                        Otherwise::Fail(message) => format!("\"${{{name}:?{}}}\"", double_quoted(message)),
+                    }
+                }
+            };
+        }
+        Ok(word)
+    }
+
+    /// The name of a variable that has this value, because a shell can check only a variable.
+    fn variable_with(&mut self, value: &[Part]) -> Result<String, String> {
+        if let [Part::Variable(name)] = value {
+            return Ok(name.clone());
+        }
+
+        let word = self.word(value)?;
+        let name = format!("taonet_value_{}", self.lines.len());
+        self.lines.push(format!("{name}={word}"));
+        Ok(name)
+    }
+}
+
+/// Within a default, single quotes would be text.
+fn double_quoted(text: &str) -> String {
+    if text.is_empty() {
+        return String::new();
+    }
+    let escaped = ['\\', '"', '$', '`']
+        .iter()
+        .fold(text.to_owned(), |text, one| text.replace(*one, &format!("\\{one}")));
+    format!("\"{escaped}\"")
 }
 
 /// The neuron's policy. That of a validator may name the hotkeys of a cabal, which have been replaced.
