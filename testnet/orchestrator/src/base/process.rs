@@ -257,10 +257,6 @@ pub fn follow_supervisor() {
             }
         }
 
-        // A killed supervisor has left its environment. Another process of the network may have removed it already.
-        if let Some(dir) = path.parent().filter(|dir| OwnerLock::file(dir) == path) {
-            let _ = fs::remove_file(NetworkDir::at(dir).inherited_variables());
-        }
         Process::this().signal(Signal::TERM);
     };
     thread::spawn(wait);

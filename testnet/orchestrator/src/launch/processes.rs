@@ -5,7 +5,7 @@ use crate::{
         Process,
         process::{OwnerLock, SUPERVISOR_VARIABLE, Writers, open_files, pid_files::OrphanMark, stop_all},
     },
-    disk::{Inherited, NetworkRecord, ProcessManager, user_home},
+    disk::{NetworkRecord, ProcessManager, user_home},
 };
 use std::{env, io, path::PathBuf, process::Command};
 
@@ -48,7 +48,6 @@ pub fn stop(record: &mut NetworkRecord) -> Vec<Process> {
     for home in user_home::all(record) {
         user_home::unlink(&home);
     }
-    Inherited::remove_or_warn(&record.folder());
     left
 }
 

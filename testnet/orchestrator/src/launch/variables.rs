@@ -356,7 +356,7 @@ pub async fn look_up_uids(network: &mut NetworkRecord) -> Result<(), ApiError> {
     Ok(())
 }
 
-fn unreadable(error: io::Error) -> ApiError {
+pub(crate) fn unreadable(error: io::Error) -> ApiError {
     crate::base::system_failure("failed to read the programs' variables", &error)
 }
 
@@ -380,10 +380,26 @@ pub fn of(
     Ok(all)
 }
 
+/// Checks that a program would not run without the `env` that it had before the network's folder was copied.
+///
+/// # Errors
+/// Fails if the copy has not been given its file again.
+pub fn check_not_lost(network: &NetworkRecord) -> Result<(), ApiError> {
+    if !ProgramSettings::read(network).map_err(unreadable)?.is_lost {
+        return Ok(());
+    }
+    let sentence = "the network's folder is a copy, so its stored commands and `env` are not trusted";
+    Err(ApiError::invalid(
+        sentence,
+        &format!("Specify them again: taonet up -d --name {} --setup FILE", network.id),
+    ))
+}
+
 /// Checks that a program can get its variables, before a restart stops its old process.
 pub(crate) fn check(network: &NetworkRecord, owner: Owner<'_>) -> Result<(), ApiError> {
     let runs_nothing = matches!(owner, Owner::Neuron(neuron) if neuron.as_program().is_none());
     let Some(role) = owner.role().filter(|_| !runs_nothing) else { return Ok(()) };
+    check_not_lost(network)?;
 
     let inherited = Inherited::of(&network.folder()).map_err(unreadable)?;
     match of(network, owner, &inherited, |name| Ok(will_get(role, name, &inherited))) {

@@ -9,6 +9,7 @@
 //! 1. A resumed network keeps its ports, unless other programs have taken them.
 //! 2. A stored command is never run from a copy of the folder. The options can name the programs again.
 //! 3. If the network runs already, only its nodes and neurons that have ended are started, and no program changes.
+//! 4. Programs inherit the environment of the earlier starts, in which this process's values win (`inherited.rs`).
 
 use super::{
     running::{Running, Started},
@@ -22,7 +23,7 @@ use crate::{
         recovery::resume_if_safe,
         waits::{readiness, start_order, wait_report},
     },
-    disk::{Faults, Held, NetworkRecord, Turn, isolation, own_link, syncs},
+    disk::{Faults, Held, Inherited, NetworkRecord, Turn, isolation, own_link, syncs},
     launch::{
         Options, neurons, nodes,
         plan::{
@@ -30,7 +31,7 @@ use crate::{
             assignment::{self, Programs},
             nodes::rebuild_deleted_nodes,
         },
-        services,
+        services, variables,
     },
     observe::{Health, Node, connect_to, node},
 };
@@ -64,6 +65,12 @@ pub async fn resume(
 
     let was_running = record.is_running();
     if !was_running {
+        // The folder may come from a backup, the trash or an earlier release.
+        if record.programs().next().is_some()
+            && Inherited::stored(&record.folder()).map_err(variables::unreadable)?.is_none()
+        {
+            screen.line(" its earlier environment was not kept, so programs inherit only this shell's");
+        }
         syncs::set(&record.dir, syncs).map_err(unwritable)?;
     } else if syncs::of(&record.dir) != syncs {
         let with = if syncs == Syncs::On { "with" } else { "without" };
@@ -123,6 +130,10 @@ fn prepare(
     changed.retain(|index, new| {
         !assignment::is_same(&record.neurons[*index], new) || !neurons::is_trusted(&record.neurons[*index])
     });
+
+    if options.setup.is_none() && (record.programs().next().is_some() || !options.programs.is_empty()) {
+        variables::check_not_lost(record)?;
+    }
 
     // A copied folder may come from somebody else, so its commands run only if the user has named them again.
     let mut untrusted = Vec::new();

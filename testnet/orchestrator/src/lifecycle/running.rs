@@ -1,7 +1,7 @@
 //! Owns a network: its processes end, and its folder goes, when the owner is dropped.
 
 use crate::{
-    base::{Process, process::OwnerLock, screen::wrapping::print_even_if_quiet, unwritable},
+    base::{Process, process::OwnerLock, screen::wrapping::print_even_if_quiet, system_failure, unwritable},
     disk::{Inherited, NetworkRecord, syncs, trash},
     launch::{Options, processes},
     observe::Node,
@@ -40,11 +40,15 @@ impl Running {
         options: &Options,
         keep_folder: bool,
     ) -> Result<Running, ApiError> {
+        // The stored variables are tied to the lock of the last start, so they are read first.
+        let inherited = Inherited::on_resume(&record.folder());
+        let inherited =
+            inherited.map_err(|error| system_failure("failed to read the programs' variables", &error))?;
         let lock = Some(OwnerLock::take_again(&record.dir).map_err(unwritable)?);
         record.supervisor = (!options.detached).then(Process::this);
 
         let network = Running { record, lock, keep_folder };
-        Inherited::store(&network.record.folder()).map_err(unwritable)?;
+        inherited.store(&network.record.folder()).map_err(unwritable)?;
         network.record.write().map_err(unwritable).map(|()| network)
     }
 

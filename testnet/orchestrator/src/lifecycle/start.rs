@@ -322,7 +322,7 @@ fn create(new: NewNetwork<'_>, ports: &mut Ports, screen: &mut Screen) -> Result
     // is killed.
     let lock = Named::write_origin(name, &record.dir)
         .and_then(|()| OwnerLock::take(&record.dir))
-        .and_then(|lock| Inherited::store(&record.folder()).map(|()| lock))
+        .and_then(|lock| Inherited::of_caller().store(&record.folder()).map(|()| lock))
         .and_then(|lock| record.write().map(|()| lock));
     let lock = lock.map_err(unwritable).inspect_err(|_| drop(ownership::remove_network(&record.dir)))?;
 

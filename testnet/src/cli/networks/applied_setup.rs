@@ -1,7 +1,7 @@
 //! Remembers the network file that a network's programs come from, in order to follow its edits.
 //!
-//! `restart` applies an edited `command` or `env`. Any other edit needs `up --setup`, and so does a resume. Without a
-//! warning about those, an author would go on measuring the old settings.
+//! A restart and a resume apply an edited `command` or `env`. Any other edit needs `up --setup`. Without a warning
+//! about those, an author would go on measuring the old settings.
 
 use crate::cli::{
     input::lookup::Source,
@@ -120,10 +120,31 @@ const UNREADABLE: &str = "needs a correction, so the neurons still run with thei
 const PARTLY_APPLIED: &str =
     "has changes that a restart cannot apply, and those to the chain need a new network";
 
+/// Like [`apply_edits`], for all programs of a network that is about to resume. That must work without the file too.
+pub(super) async fn apply_edits_or_warn(record: &mut NetworkRecord, inherited: &Inherited, output: Output) {
+    let Some(applied) = AppliedSetup::read(record) else { return };
+    let keeps = "so the programs keep their stored commands and settings";
+    if !applied.is_descriptor() && !Path::new(&applied.file).exists() && record.programs().next().is_some() {
+        return output
+            .warn(wrap("warning: ", 9, &format!("{} is missing, {keeps}", applied.file)).trim_end());
+    }
+
+    let names = Vec::from_iter(record.member_names());
+    let mut edited = record.clone();
+    match apply_edits(&mut edited, &names, inherited, output).await {
+        Ok(()) => *record = edited,
+        Err(CliError { error, .. }) => {
+            let warning = format!("the network file needs a correction, {keeps}: {}", error.sentence);
+            output.warn(wrap("warning: ", 9, &warning).trim_end());
+        }
+    }
+}
+
 /// Gives the programs with these names, which are about to restart, what the network file says now.
 pub(super) async fn apply_edits(
     record: &mut NetworkRecord,
     names: &[&str],
+    inherited: &Inherited,
     output: Output,
 ) -> Result<(), CliError> {
     let Some(mut applied) = AppliedSetup::read(record) else { return Ok(()) };
@@ -138,12 +159,7 @@ pub(super) async fn apply_edits(
     }
 
     let setup = source.setup_of_any_age()?;
-    let inherited = Inherited::of(&record.folder());
-    source.check_variables(
-        &setup,
-        &inherited.map_err(|error| system("failed to read the network's folder", &error))?,
-        applied.workdir.as_deref().map(Path::new),
-    )?;
+    source.check_variables(&setup, inherited, applied.workdir.as_deref().map(Path::new))?;
 
     let is_partial = fixed_part(&source) != stored.fixed_part;
     stored.has_applied_edit = true;
@@ -168,10 +184,14 @@ impl AppliedSetup {
 
     /// The file as it is now; `None` if there is nothing to read.
     fn source(&self) -> Option<Result<Source, CliError>> {
-        // A pipe or a deleted file has nothing to apply, and a descriptor means another file in each process.
+        // A pipe or a deleted file has nothing to apply.
         let file = Path::new(&self.file);
-        let is_descriptor = ["/dev/stdin", "/dev/fd", "/proc"].iter().any(|prefix| file.starts_with(prefix));
-        (!is_descriptor && file.is_file()).then(|| Source::read_of_any_age(file))
+        (!self.is_descriptor() && file.is_file()).then(|| Source::read_of_any_age(file))
+    }
+
+    /// Whether the path means another file in each process.
+    fn is_descriptor(&self) -> bool {
+        ["/dev/stdin", "/dev/fd", "/proc"].iter().any(|prefix| Path::new(&self.file).starts_with(prefix))
     }
 
     fn warn(&self, change: &str, record: &NetworkRecord, output: Output) {

@@ -39,7 +39,7 @@ use taonet_orchestrator::{
     base::NodeState,
     control::{Productions, neuron_links, node_links},
     disk::{
-        Faults, NetworkRecord, NodeRecord, Quorum,
+        Faults, Inherited, NetworkRecord, NodeRecord, Quorum,
         links::{Change, describe, status_name},
         mode_name,
     },
@@ -185,7 +185,9 @@ impl Processes {
             let programs = chosen.iter().filter(|member| member.node().is_none());
             let programs = Vec::from_iter(programs.map(|member| member.name(&as_chosen)));
             if !programs.is_empty() {
-                super::applied_setup::apply_edits(record, &programs, output).await?;
+                let inherited = Inherited::of(&record.folder())
+                    .map_err(|error| system("failed to read the network's folder", &error))?;
+                super::applied_setup::apply_edits(record, &programs, &inherited, output).await?;
             }
         }
 

@@ -189,6 +189,7 @@ fn variables_of_file(
     neuron: Option<&NeuronRecord>,
     own: &BTreeMap<String, OsString>,
 ) -> Result<Vec<(String, OsString)>, CliError> {
+    launch::variables::check_not_lost(network)?;
     let of_up = Inherited::of(&network.folder());
     let of_up = of_up.map_err(|error| system("failed to read the network's folder", &error))?;
 

@@ -3,18 +3,19 @@
 //! Without it, a restarted program would lose the address of a mock, and turn to the production service.
 //!
 //! Rules:
-//! 1. The command that starts a program adds only the variables that `up` lacked.
-//! 2. The file may hold secrets. Only its user can read it, and it is removed when the network stops. If the processes
-//!    all end without `taonet down`, the next command removes it.
-//! 3. It belongs to one start of one folder. So a copy of the folder, which may come from somebody else, has none.
+//! 1. The command that restarts a program adds only the variables that `up` lacked. The `up` that resumes a network
+//!    also replaces the values of the earlier ones.
+//! 2. The file may hold secrets. Only its user can read it, and it is removed before the folder goes to the trash.
+//! 3. It belongs to one folder. So a copy of the folder, which may come from somebody else, has none.
 
-use crate::base::{NetworkDir, fingerprint, screen::wrapping::print_even_if_quiet};
+use crate::base::{NetworkDir, fingerprint};
 use std::{
     collections::{BTreeMap, BTreeSet},
     env,
     ffi::{OsStr, OsString},
     fs::{self, File},
     io::{self, Write},
+    iter,
     os::unix::{ffi::OsStrExt, fs::OpenOptionsExt},
     process::Command,
 };
@@ -30,26 +31,36 @@ impl Inherited {
 
     /// Those of the network's `up`, and those of this process that it lacked.
     pub fn of(network: &NetworkDir) -> io::Result<Inherited> {
-        let mut all = Inherited::of_caller();
+        let stored = Inherited::stored(network)?.into_iter().flat_map(|stored| stored.0);
+        Ok(Inherited(env::vars_os().chain(stored).collect()))
+    }
+
+    /// Those that a stopped network gets if this process resumes it.
+    pub fn on_resume(network: &NetworkDir) -> io::Result<Inherited> {
+        let stored = Inherited::stored(network)?.into_iter().flat_map(|stored| stored.0);
+        Ok(Inherited(stored.chain(env::vars_os()).collect()))
+    }
+
+    /// Those that the network remembers, if it does.
+    pub(crate) fn stored(network: &NetworkDir) -> io::Result<Option<Inherited>> {
         let bytes = match fs::read(network.inherited_variables()) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(all),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             read => read?,
         };
 
-        // The file has the mark of the start, and then names and values in turn, each after a zero byte.
+        // The file has the mark of the last start, and then names and values in turn, each after a zero byte.
         let mut fields = bytes.split(|byte| *byte == 0).map(OsStr::from_bytes);
-        if mark_of_start(network).is_ok_and(|mark| fields.next() == Some(mark.as_ref())) {
-            while let Some((name, value)) = fields.next().zip(fields.next()) {
-                all.0.insert(name.into(), value.into());
-            }
+        if !mark_of_start(network).is_ok_and(|mark| fields.next() == Some(mark.as_ref())) {
+            return Ok(None);
         }
-        Ok(all)
+        let pairs = iter::from_fn(|| Some((fields.next()?.into(), fields.next()?.into())));
+        Ok(Some(Inherited(pairs.collect())))
     }
 
-    /// Stores the variables of this process, which has just taken charge of the network.
-    pub(crate) fn store(network: &NetworkDir) -> io::Result<()> {
+    /// Stores these variables for a network of which this process has just taken charge.
+    pub(crate) fn store(&self, network: &NetworkDir) -> io::Result<()> {
         let mut bytes = mark_of_start(network)?.into_bytes();
-        for field in env::vars_os().flat_map(|(name, value)| [name, value]) {
+        for field in self.0.iter().flat_map(|(name, value)| [name, value]) {
             bytes.push(0);
             bytes.extend(field.as_bytes());
         }
@@ -66,16 +77,6 @@ impl Inherited {
         match fs::remove_file(&path) {
             Err(error) if path.symlink_metadata().is_ok() => Err(error),
             _ => Ok(()),
-        }
-    }
-
-    pub(crate) fn remove_or_warn(network: &NetworkDir) {
-        if let Err(error) = Inherited::remove(network) {
-            let file = network.inherited_variables();
-            print_even_if_quiet(&format!(
-                "warning: failed to remove {}, which may hold secrets: {error}",
-                file.display()
-            ));
         }
     }
 

@@ -1,8 +1,8 @@
 //! What a network file gives its programs besides their commands: its tables `env`, and its `start_timeout`.
 //!
 //! The values are stored as they are written, and `launch/variables.rs` resolves them whenever a program starts.
-//! Variables can make a program run any code. So a copy of the folder, which may come from somebody else, has none
-//! until it is given a file again.
+//! Variables can make a program run any code. So a copy of the folder, which may come from somebody else, has none.
+//! If the original had some, the copy runs no program until it is given a file again.
 
 use super::isolation::settings::read_json;
 use crate::disk::records::record::{NetworkRecord, NeuronRecord};
@@ -21,6 +21,9 @@ pub(crate) struct ProgramSettings {
     pub(crate) start_timeout: Option<Duration>,
     /// The inode of the network's folder.
     inode: u64,
+    /// Whether the folder is a copy, whose original had variables.
+    #[serde(skip)]
+    pub(crate) is_lost: bool,
 }
 
 impl ProgramSettings {
@@ -77,9 +80,12 @@ impl ProgramSettings {
 
     pub(crate) fn read(record: &NetworkRecord) -> io::Result<ProgramSettings> {
         let stored: Option<ProgramSettings> = read_json(&record.folder().program_settings())?;
-        let is_own =
-            |stored: &ProgramSettings| record.dir.metadata().is_ok_and(|dir| dir.ino() == stored.inode);
-        Ok(stored.filter(is_own).unwrap_or_default())
+        let stored = stored.unwrap_or_default();
+        if record.dir.metadata().is_ok_and(|dir| dir.ino() == stored.inode) {
+            return Ok(stored);
+        }
+        let is_lost = stored.tables().any(|table| !table.is_empty());
+        Ok(ProgramSettings { is_lost, ..ProgramSettings::default() })
     }
 
     pub(crate) fn of_subnet(&self, netuid: u16) -> Option<&Env> {

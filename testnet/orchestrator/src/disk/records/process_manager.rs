@@ -10,11 +10,11 @@ use super::{
 };
 use crate::{
     base::{
-        KILLED, NeuronDir, Process,
+        Process,
         process::{OwnerLock, Writers},
-        system_failure, tail,
+        system_failure,
     },
-    disk::programs::{inherited::Inherited, user_home},
+    disk::programs::user_home,
 };
 use std::path::Path;
 use taonet_api::ApiError;
@@ -71,12 +71,6 @@ impl NetworkRecord {
         let neurons_run = self.neurons.iter().all(|member| member.is_running() || member.is_finished());
         let services_run = self.services.iter().all(ServiceRecord::is_running_or_finished);
         !neurons_run || !services_run || !self.nodes.iter().all(NodeRecord::is_running)
-    }
-
-    /// Whether a command has killed one of its processes, which has not started since.
-    fn has_killed_member(&self) -> bool {
-        let is_noted = |log: &Path| tail(log, 1).iter().any(|line| line.ends_with(KILLED));
-        self.members().any(|(.., log)| NeuronDir::of_log(log).killed().is_set() || is_noted(log))
     }
 
     /// Finds nodes and neurons that were restarted since the last call.
@@ -174,11 +168,6 @@ impl Home {
             if !record.is_running() && !OwnerLock::is_taken(&record.dir) {
                 for home in user_home::all(record) {
                     user_home::unlink(&home);
-                }
-
-                // After `taonet kill`, a restart still needs the environment.
-                if !record.has_killed_member() {
-                    Inherited::remove_or_warn(&record.folder());
                 }
             }
         }

@@ -293,11 +293,11 @@ impl Up {
     }
 
     /// The options that still apply to an existing chain: mainly which programs run, and where.
-    fn programs(&self) -> Result<Options, CliError> {
+    fn programs(&self, inherited: &Inherited) -> Result<Options, CliError> {
         let source = self.source()?;
         let setup = source.as_ref().map(Source::setup_of_any_age).transpose()?;
         if let Some((source, setup)) = source.as_ref().zip(setup.as_ref()).filter(|_| !self.bare) {
-            source.check_variables(setup, &Inherited::of_caller(), self.workdir.as_deref())?;
+            source.check_variables(setup, inherited, self.workdir.as_deref())?;
         }
 
         let options = Options {
@@ -319,13 +319,19 @@ impl Up {
     /// Starts a stopped network again, or introduces one that is still running.
     pub(super) async fn resume(
         &self,
-        record: NetworkRecord,
+        mut record: NetworkRecord,
         screen: &mut Screen,
         output: Output,
     ) -> CommandResult {
         let is_from_file = self.check_resume(&record)?;
-        let mut options = self.programs()?;
         let was_running = record.is_running();
+        let inherited = if was_running {
+            Inherited::of(&record.folder())
+        } else {
+            Inherited::on_resume(&record.folder())
+        };
+        let inherited = inherited.map_err(|error| system("failed to read the network's folder", &error))?;
+        let mut options = self.programs(&inherited)?;
         if self.bare {
             options.setup = None;
         }
@@ -336,8 +342,10 @@ impl Up {
 
         // Warn before the start, which may fail because of the old commands.
         let applies_file = options.setup.is_some() && !was_running;
-        if !applies_file {
+        if was_running {
             applied_setup::warn_if_edited(&record, output);
+        } else if !applies_file {
+            Box::pin(applied_setup::apply_edits_or_warn(&mut record, &inherited, output)).await;
         }
 
         let sdk_port = self.has("sdk_port").then_some(self.sdk_port);
@@ -414,7 +422,7 @@ impl Up {
             return Err(CliError::usage("--bare starts no programs", "Omit --bare, or --setup and --run."));
         }
 
-        let options = self.programs()?;
+        let options = self.programs(&Inherited::of_caller())?;
         let origin = self.origin(Some(&file))?;
         self.check_ports(1)?;
         let home = Home::find();

@@ -147,7 +147,7 @@ fn a_service_that_fails_or_never_listens_fails_the_start() {
 }
 
 #[test]
-fn a_killed_up_leaves_no_service_and_no_environment() {
+fn a_killed_up_leaves_no_service_and_keeps_the_environment_for_a_resume() {
     let home = Home::new();
     let file = project(&home, &service("web", WEB));
     let mut up = Command::new(TAONET);
@@ -163,7 +163,7 @@ fn a_killed_up_leaves_no_service_and_no_environment() {
 
     up.kill().and_then(|()| up.wait()).expect("killed");
     until("the service has ended", || !runs(number(&web["process"], "pid")));
-    assert!(!is_open(web) && !environment.exists());
+    assert!(!is_open(web) && environment.exists());
 }
 
 #[test]

@@ -209,7 +209,7 @@ fn is_stored(folder: &Path, secret: &str) -> bool {
 }
 
 #[test]
-fn a_restarted_program_gets_the_environment_of_up_which_ends_with_the_network() {
+fn a_network_remembers_the_environment_of_up_until_it_is_deleted() {
     let home = Home::new();
     let miner = "{ name = 'mia', wait = false, command = 'SHOW; exec sleep 600' }";
     let file =
@@ -226,14 +226,23 @@ fn a_restarted_program_gets_the_environment_of_up_which_ends_with_the_network() 
 
     let stored = fs::metadata(home.0.path().join("lab/.environment")).expect("a file");
     assert_eq!(stored.permissions().mode() & 0o777, 0o600);
+    let saved = home.0.path().join("saved");
+    run(&home, &format!("save {}", saved.display()));
     run(&home, "down --keep lab");
-    assert!(!is_stored(home.0.path(), "secret-1"));
+    let found =
+        Command::new("grep").args(["-rl", "secret-1"]).arg(home.0.path()).output().expect("grep runs");
+    assert!(
+        String::from_utf8_lossy(&found.stdout)
+            .lines()
+            .map(Path::new)
+            .eq([home.0.path().join("lab/.environment")])
+    );
 
     run_with(&home, &[("TOKEN", "secret-2")], "up -d --no-sync --name lab");
     seen(&home, "mia");
     run(&home, "restart mia");
     let resumed = seen(&home, "mia");
-    assert_eq!((resumed["TOKEN"].as_str(), resumed.get("API_URL")), ("secret-2", None));
+    assert_eq!([&resumed["TOKEN"], &resumed["API_URL"]], ["secret-2", "mock"]);
 
     run(&home, "down lab");
     assert!(home.0.path().join("networks.trash").exists() && !is_stored(home.0.path(), "secret-2"));
@@ -243,6 +252,80 @@ fn a_restarted_program_gets_the_environment_of_up_which_ends_with_the_network() 
 fn with_job(home: &Home, name: &str, env: &str) -> String {
     let service = format!("{{ name = '{name}', command = 'SHOW', env.OWN = 'mock' }}");
     project(home, &format!("network.authorities = 1\nenv = {{ {env} }}\nservice = [{service}]"))
+}
+
+#[test]
+fn a_resume_applies_the_edits_of_the_file_or_else_warns() {
+    let home = Home::new();
+    let file = with_job(&home, "job", "A = 'old'");
+    run_with(&home, &[("TOKEN", "remembered")], &format!("up -d --no-sync --name lab --setup {file}"));
+    seen(&home, "service");
+    let resume = || {
+        run(&home, "down --keep lab");
+        let output = home.taonet(&["up", "-d", "--no-sync", "--name", "lab"]);
+        assert!(output.status.success(), "{}", said(&output));
+        (seen(&home, "service")["A"].clone(), said(&output))
+    };
+
+    with_job(&home, "job", "A = '${TOKEN}'");
+    let (value, printed) = resume();
+    assert!(
+        value == "remembered" && !printed.contains("warning") && !printed.contains("not kept"),
+        "{value}: {printed}"
+    );
+
+    with_job(&home, "job", "A = '$HOME'");
+    let (value, printed) = resume();
+    assert!(value == "remembered" && printed.contains("`$HOME` would stay text"), "{value}: {printed}");
+
+    fs::remove_file(file).expect("removed");
+    let (value, printed) = resume();
+    assert!(
+        value == "remembered" && printed.contains("is missing, so the programs keep"),
+        "{value}: {printed}"
+    );
+}
+
+#[test]
+fn a_stored_value_with_a_bare_name_still_resumes() {
+    let home = Home::new();
+    let file = with_job(&home, "job", "A = '$LATER'");
+    run(&home, &format!("up -d --no-sync --name lab --setup {file}"));
+    seen(&home, "service");
+
+    run(&home, "down --keep lab");
+    run_with(&home, &[("LATER", "set")], "up -d --no-sync --name lab");
+    assert_eq!(seen(&home, "service")["A"], "$LATER");
+}
+
+#[test]
+fn a_copied_folder_runs_no_program_without_the_env_that_it_had() {
+    for env in ["", "env.API = 'mock'"] {
+        let home = Home::new();
+        let subnet = "subnet = [{ name = 's', miners = [{ name = 'mia', wait = false, command = 'SHOW' }] }]";
+        let file = project(&home, &format!("network.authorities = 1\n{env}\n{subnet}"));
+        run_with(&home, &[("TOKEN", "secret")], &format!("up -d --no-sync --name lab --setup {file}"));
+        seen(&home, "mia");
+        run(&home, "down --keep lab");
+        home.copy("lab", "copy");
+
+        let up = |option: &str, value: &str| {
+            home.taonet(&["up", "-d", "--no-sync", "--name", "copy", option, value])
+        };
+        let mut output = up("--run", &format!("mia={SHOW}"));
+        if !env.is_empty() {
+            assert!(
+                !output.status.success() && said(&output).contains("--name copy --setup FILE"),
+                "{}",
+                said(&output)
+            );
+            output = up("--setup", &file);
+        }
+
+        assert!(said(&output).contains("its earlier environment was not kept"), "{}", said(&output));
+        let mia = seen(&home, "mia");
+        assert_eq!((mia.contains_key("API"), mia.get("TOKEN")), (!env.is_empty(), None));
+    }
 }
 
 #[test]
