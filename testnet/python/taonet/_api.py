@@ -176,13 +176,15 @@ class AnyNetwork(ABC):
         coldkey: str | None = None,
         netuid: int = 1,
         sdk: bool = False,
+        env: Mapping[str, str] | None = None,
         timeout: Duration | None = None,
     ) -> Neuron:
         """Registers a miner, starts it, and waits until it is ready. On a full subnet, another neuron is deregistered.
 
         A `Network` runs the `command`, or by default a built-in miner; `sdk` says that the program uses the official
-        SDK. A `Sim` calls the `function`. `coldkey` names the owner. A removed miner can be added again. With
-        `command=False` and no function, the miner is registered but nothing runs, as in a network file.
+        SDK, and `env` sets variables for it. A `Sim` calls the `function`. `coldkey` names the owner. A removed miner
+        can be added again. With `command=False` and no function, the miner is registered but nothing runs, as in a
+        network file.
 
         A coldkey that cannot pay gets enough to have 1,000 TAO left.
         """
@@ -199,6 +201,7 @@ class AnyNetwork(ABC):
         policy: str = "honest",
         netuid: int = 1,
         sdk: bool = False,
+        env: Mapping[str, str] | None = None,
         timeout: Duration | None = None,
     ) -> Neuron:
         """Registers a validator, which buys its stake. The next epoch gives it a permit.
@@ -207,7 +210,7 @@ class AnyNetwork(ABC):
         as in `add_miner`. Because the price moves, it buys 0.1 % more than `stake`.
 
         Without a `command`, a `function` or a `policy`, it runs the code of the subnet's first validator. With
-        `command=False` and no function, nothing runs, and the test sets its weights.
+        `command=False` and no function, nothing runs, and the test sets its weights. `env` is as in `add_miner`.
         """
 
     def _buy_own_stake(self, name: str, tao: Amount, netuid: int) -> None:

@@ -60,6 +60,10 @@ def for_waiting(env: Mapping[str, str], timeout: float | None, may_crash: Iterab
     return own
 
 
+def env_options(env: Mapping[str, str] | None) -> list[str]:
+    return [f"--env={name}={value}" for name, value in (env or {}).items()]
+
+
 def checkpoint_name(name: str) -> str:
     """A name that a node accepts, for any name that a `Sim` accepts."""
     if re.fullmatch(r"\w[\w-]{0,39}", str(name), re.ASCII):
@@ -77,6 +81,7 @@ class Saved:
     may_crash: set[str]
     timeout: Duration | None
     files: ProgramFiles
+    commands: Any
 
 
 class Network(GovernanceQueries, LinkFaults, AnyNetwork):
@@ -233,11 +238,25 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         """Resumes paused nodes, services or neurons."""
         self.run("resume", *self._processes(names))
 
-    def restart(self, *names: str, timeout: Duration | None = None) -> None:
-        """Restarts processes, and waits until services and miners serve. Edits to code, `command` and `env` apply."""
+    def restart(
+        self,
+        *names: str,
+        command: str | None = None,
+        env: Mapping[str, str] | None = None,
+        timeout: Duration | None = None,
+    ) -> None:
+        """Restarts processes, and waits until services and miners serve. Edits to code, `command` and `env` apply.
+
+        The arguments `command` and `env` win over the network file from now on. A program keeps its files.
+        """
         names = self._processes(names)
+        options = ([] if command is None else [f"--run={command}"]) + env_options(env)
         self._killed -= self._killed if "all" in names else set(names)
-        self._wait(["restart", *names], timeout, f"{', '.join(names)} to restart")
+        try:
+            self._wait(["restart", *names, *options], timeout, f"{', '.join(names)} to restart")
+        finally:
+            if command is not None:
+                self._read_members()
 
     def add_miner(
         self,
@@ -248,10 +267,11 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         coldkey: str | None = None,
         netuid: int = 1,
         sdk: bool = False,
+        env: Mapping[str, str] | None = None,
         timeout: Duration | None = None,
     ) -> Neuron:
         netuid = self.subnet(netuid).netuid
-        options = ["--miner", *self._program(name, command, function, sdk)]
+        options = ["--miner", *self._program(name, command, function, sdk, env)]
         options += self._owner_options(name, coldkey)
         hotkey = self._add(name, netuid, options, timeout)
         # This block has the miner's axon.
@@ -269,6 +289,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         policy: str = "honest",
         netuid: int = 1,
         sdk: bool = False,
+        env: Mapping[str, str] | None = None,
         timeout: Duration | None = None,
     ) -> Neuron:
         netuid = self.subnet(netuid).netuid
@@ -278,7 +299,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
             judges = (one for one in validators if one["netuid"] == netuid)
             command, sdk = next(((one["program"], one["sdk"]) for one in judges if one["program"]), (None, sdk))
         at_once = cost if stake is None else 0
-        options = ["--validator", "--stake", amount(at_once), *self._program(name, command, function, sdk)]
+        options = ["--validator", "--stake", amount(at_once), *self._program(name, command, function, sdk, env)]
         options += self._owner_options(name, None)
         # As in a network file, a validator that runs nothing follows no policy.
         policy = "honest" if command is False else policy
@@ -459,14 +480,23 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         return states(self._command_env, self._commands.call)
 
     def _program(
-        self, name: str, command: str | Literal[False] | None, function: Function | None, sdk: bool
+        self,
+        name: str,
+        command: str | Literal[False] | None,
+        function: Function | None,
+        sdk: bool,
+        env: Mapping[str, str] | None = None,
     ) -> list[str]:
         """The options of `net add` for a neuron's program. Without a command, the neuron is built in."""
         command = command_text(name, command)
         if command is None and function is not None:
             sentence = f"{name} has a function but no command, so it can run only in a Sim"
             raise invalid(sentence, "Set its `command` too, or use `taonet.sim`.")
-        return ([] if command is None else ["--run", command, "--workdir", str(self._folder)]) + ["--sdk"] * bool(sdk)
+        if command is None and env:
+            raise invalid(f"{name} is built in, so `env` has no effect", "Set its `command` too, or omit `env`.")
+
+        options = [] if command is None else ["--run", command, "--workdir", str(self._folder)]
+        return options + ["--sdk"] * bool(sdk) + env_options(env)
 
     def _add(self, name: str, netuid: int, options: list[str], timeout: Duration | None) -> str:
         """Returns the new neuron's hotkey."""
@@ -516,7 +546,8 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
             self._weight_check.reset()
             self.checkpoint(SHARED)
             may_crash, files = self._may_crash | self._killed, self._snapshot()
-            self._saved = Saved(self._states(), dict(self._neurons), may_crash, self.timeout, files)
+            commands = self._ask("commands")
+            self._saved = Saved(self._states(), dict(self._neurons), may_crash, self.timeout, files, commands)
             return
         saved, now, self.timeout = self._saved, self._states(), self._saved.timeout
 
@@ -533,6 +564,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         if self._services:
             self._ask("stop_services")
         saved.files.restore()
+        self._ask({"restore_commands": saved.commands})
         self.revert(SHARED)
         shown = self.run("net", "show")
         if faulty := [row["name"] for row in shown["neurons"] if row["faults"]]:

@@ -362,6 +362,7 @@ class Sim(AnyNetwork):
         coldkey: str | None = None,
         netuid: int = 1,
         sdk: bool = False,
+        env: Mapping[str, str] | None = None,
         timeout: Duration | None = None,
     ) -> Neuron:
         netuid = self.subnet(netuid).netuid
@@ -388,6 +389,7 @@ class Sim(AnyNetwork):
         policy: str = "honest",
         netuid: int = 1,
         sdk: bool = False,
+        env: Mapping[str, str] | None = None,
         timeout: Duration | None = None,
     ) -> Neuron:
         netuid = self.subnet(netuid).netuid

@@ -14,6 +14,7 @@ use taonet_orchestrator::{
     },
     disk::{NetworkRecord, NeuronRecord, accounts, isolation},
     launch::{self, processes, programs},
+    lifecycle::typed::ProgramSnapshot,
     observe::{
         crashes,
         failure::after_timeout,
@@ -47,6 +48,10 @@ pub(super) enum Ask {
     Unrecorded,
     /// Where the programs save their files.
     Files,
+    /// The commands and typed variables of the programs, for `RestoreCommands`.
+    Commands,
+    /// Undoes the commands and variables that restarts have been given since.
+    RestoreCommands(ProgramSnapshot),
     /// Pauses all programs that run, so that their files stand still. Returns their names.
     Pause,
     /// Stops the services in order, so that a database leaves no shared memory behind.
@@ -92,6 +97,8 @@ impl Ask {
                     record.unrecorded_neurons().iter().map(|(name, uri)| neuron(name, uri)).collect()
                 }
                 Ask::Files => files(&record),
+                Ask::Commands => json!(ProgramSnapshot::of(&record)?),
+                Ask::RestoreCommands(saved) => saved.restore(&mut record).await.map(|()| Value::Null)?,
                 Ask::Pause => pause(&record).into(),
                 Ask::StopServices => launch::services::stop(record.services.iter()).map(|()| Value::Null)?,
                 Ask::Finish => {

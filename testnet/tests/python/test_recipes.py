@@ -18,7 +18,7 @@ def test_the_recipes_of_the_page_pass(subnet):
     blocks = re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), re.DOTALL)
     (subnet / "test_page.py").write_text("\n\n".join(blocks))
     done = subprocess.run([sys.executable, "-m", "pytest", "-q", "test_page.py"], stdout=subprocess.PIPE, text=True)
-    assert done.returncode == 0 and "21 passed" in done.stdout, done.stdout
+    assert done.returncode == 0 and "22 passed" in done.stdout, done.stdout
 
 
 def test_the_copier_of_the_page_earns_without_the_defence(taonet: Taonet):

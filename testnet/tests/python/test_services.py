@@ -120,3 +120,36 @@ def test_a_scenario_keeps_its_services_and_variables_if_a_test_changes_a_paramet
     )
     net = taonet.up(scenario, params={"tempo": 30})
     assert "of-the-file" in net.logs("job")
+
+
+@pytest.fixture(scope="module")
+def upgraded(taonet_module):
+    show = "echo old $WORD >$BT_WALLET.new; mv $BT_WALLET.new $BT_WALLET.out; exec sleep 600"
+    net = taonet_module.up(network(miner={"command": show, "env": {"WORD": "file"}}))
+    return net, show
+
+
+@pytest.mark.parametrize("turn", range(2))
+def test_a_reset_undoes_the_command_and_env_of_a_restart(upgraded, turn):
+    net, show = upgraded
+    out = net.folder("m") / "workdir/m.out"
+    if turn:
+        net.kill("m")
+        out.unlink(missing_ok=True)
+        net.restart("m")
+    net.until(out.exists)
+    assert out.read_text() == "old file\n"
+
+    out.unlink()
+    net.restart("m", command=show.replace("old", "new"), env={"WORD": "typed"})
+    net.until(out.exists)
+    assert out.read_text() == "new typed\n"
+
+
+def test_an_added_miner_gets_its_env(taonet):
+    net = taonet.up(network())
+    command = "echo is-$WORD; taonet axon set 1 --ip 127.0.0.1 --port 9 --no-wait; exec sleep 600"
+    net.add_miner("late", command=command, env={"WORD": "own"})
+    assert "is-own" in net.logs("late")
+    with pytest.raises(TaonetError, match="`env` has no effect"):
+        net.add_miner("plain", env={"WORD": "own"})

@@ -125,6 +125,17 @@ pub enum Owner<'r> {
     Neuron(&'r NeuronRecord),
 }
 
+impl<'r> Owner<'r> {
+    pub(super) fn name(self) -> Option<&'r str> {
+        match self {
+            Owner::Network => None,
+            Owner::Service(ServiceRecord { name, .. }) | Owner::Neuron(NeuronRecord { name, .. }) => {
+                Some(name)
+            }
+        }
+    }
+}
+
 /// What starts a process.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Site {
@@ -229,12 +240,7 @@ impl<'r> Environment<'r> {
 
     /// The folder of the service or the neuron.
     fn folder(&self) -> Option<path::PathBuf> {
-        match self.owner {
-            Owner::Network => None,
-            Owner::Service(ServiceRecord { name, .. }) | Owner::Neuron(NeuronRecord { name, .. }) => {
-                Some(self.network.dir.join(name))
-            }
-        }
+        self.owner.name().map(|name| self.network.dir.join(name))
     }
 
     fn common_sdk_url(&self) -> Option<&String> {

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. The file's values replace those that the program inherits or gets from taonet. The `env=` of a test replaces
-//!    the file's. The shim stays in front of `PYTHONPATH`.
+//!    the file's, and that of `restart` or `net add` replaces all. The shim stays in front of `PYTHONPATH`.
 //! 2. A shared value may name a variable that taonet gives only to some neurons. For the other programs, that value
 //!    does not exist. Nor does a shared `PORT` for a service.
 //! 3. Any other name that has no value is an error. [`check_file`] finds it before anything starts.
@@ -49,6 +49,7 @@ pub(crate) struct Tables<'e> {
     /// The nearest comes last.
     shared: Vec<&'e Env>,
     own: Option<&'e Env>,
+    typed: Option<&'e Env>,
     /// `None` for a command of `taonet run`.
     role: Option<Role>,
 }
@@ -94,12 +95,18 @@ impl<'e> Tables<'e> {
         owner: Owner<'_>,
         neurons: &[NeuronRecord],
     ) -> Tables<'e> {
+        let typed = owner.name().and_then(|name| settings.typed.get(name));
         let (of_subnet, own) = match owner {
             Owner::Network => (None, None),
             Owner::Service(service) => (None, settings.of_program(&service.name)),
             Owner::Neuron(neuron) => (settings.of_subnet(neuron.netuid), settings.of_neuron(neuron, neurons)),
         };
-        Tables { shared: [&settings.of_file].into_iter().chain(of_subnet).collect(), own, role: owner.role() }
+        Tables {
+            shared: [&settings.of_file].into_iter().chain(of_subnet).collect(),
+            own,
+            typed,
+            role: owner.role(),
+        }
     }
 
     /// The tables in force, the nearest last. What a test has set is among them.
@@ -118,6 +125,7 @@ impl<'e> Tables<'e> {
             }
         }
         tables.push(of_test);
+        tables.extend(self.typed.cloned());
         tables
     }
 
@@ -239,7 +247,7 @@ pub fn check_file(
         check_bare_names(file, &program.tables, |name| gets(name).is_some())?;
 
         let mut shared = Vec::from_iter(program.tables.iter().map(|(_, table)| *table));
-        let tables = Tables { own: shared.pop(), shared, role: Some(program.role) };
+        let tables = Tables { own: shared.pop(), shared, typed: None, role: Some(program.role) };
         let resolved =
             tables.resolve(inherited, &|name| Ok(gets(name)), &|member| Ok(member.to_string().into()));
 

@@ -45,6 +45,7 @@ pub async fn apply_edits(
     for ServiceRecord { name, command, is_awaited, max_sleep_ms, .. } in new_services {
         let is_chosen = |service: &&mut ServiceRecord| service.name == name && names.contains(&name.as_str());
         if let Some(service) = record.services.iter_mut().find(is_chosen) {
+            let command = if service.has_typed_command { service.command.clone() } else { command };
             *service = ServiceRecord { command, is_awaited, max_sleep_ms, ..service.clone() };
         }
     }

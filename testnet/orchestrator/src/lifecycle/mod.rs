@@ -34,6 +34,7 @@ mod running;
 mod services;
 mod start;
 pub mod state;
+pub mod typed;
 
 pub use edits::apply_edits;
 pub use members::{

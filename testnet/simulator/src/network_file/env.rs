@@ -131,6 +131,25 @@ impl Env {
         self.0.insert(name.to_owned(), template);
     }
 
+    /// Adds variables whose values are plain text, under the rules and limits of a file's table.
+    ///
+    /// # Errors
+    /// A name is invalid, or the table would be too large.
+    pub fn with_texts(mut self, variables: &[(String, String)]) -> Result<Env, String> {
+        for (name, text) in variables {
+            self.set_text(&Name::try_from(name.clone())?.0, text);
+        }
+        self.within_limit()
+    }
+
+    fn within_limit(self) -> Result<Env, String> {
+        let count = self.0.len();
+        if count > MAX_VARIABLES {
+            return Err(format!("`env` has {count} variables, but the limit is {MAX_VARIABLES}"));
+        }
+        Ok(self)
+    }
+
     /// Leaves a variable to the other tables.
     pub fn unset(&mut self, name: &str) {
         self.0.remove(name);
@@ -339,13 +358,9 @@ impl TryFrom<String> for Name {
 impl<'de> Deserialize<'de> for Env {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Env, D::Error> {
         let all = BTreeMap::<Name, Template>::deserialize(from)?;
-        if all.len() > MAX_VARIABLES {
-            let count = all.len();
-            return Err(de::Error::custom(format!(
-                "`env` has {count} variables, but the limit is {MAX_VARIABLES}"
-            )));
-        }
-        Ok(Env(all.into_iter().map(|(Name(name), value)| (name, value)).collect()))
+        Env(all.into_iter().map(|(Name(name), value)| (name, value)).collect())
+            .within_limit()
+            .map_err(de::Error::custom)
     }
 }
 

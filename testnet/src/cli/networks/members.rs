@@ -64,6 +64,9 @@ pub(crate) struct Add {
     /// Run the program in this folder [default: the current folder]
     #[arg(long, value_name = "FOLDER", requires = "run")]
     workdir: Option<PathBuf>,
+    /// Set a variable for the program; repeat it for more
+    #[arg(long, value_name = "NAME=VALUE", value_parser = super::net::variable, requires = "run")]
+    env: Vec<(String, String)>,
     /// Use sr25519 keys, which the official SDK requires [default: on if the program imports bittensor]
     #[arg(long, requires = "run")]
     sdk: bool,
@@ -150,6 +153,7 @@ impl Add {
         new.program = self.run.map(|command| (command, self.workdir.unwrap_or_else(|| ".".into())));
         new.is_validator = self.validator;
         new.netuid = self.netuid;
+        new.env = self.env;
         new.sdk = self.sdk;
         new.no_wait = self.no_wait;
         new.policy = self.policy;

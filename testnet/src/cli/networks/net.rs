@@ -44,7 +44,7 @@ use taonet_orchestrator::{
         mode_name,
     },
     launch::neuron_ports,
-    lifecycle::deregistration,
+    lifecycle::{deregistration, typed::change_programs},
     observe::{Health, Node, connect_to, let_leading_side_catch_up, node, traffic, will_stop},
 };
 use taonet_subnets::values;
@@ -93,7 +93,7 @@ pub(crate) enum Processes {
     /// Resume paused nodes or neurons (SIGCONT)
     Resume(Names),
     /// Restart nodes or neurons; running ones are stopped first
-    Restart(Names),
+    Restart(Restart),
 }
 
 #[derive(Debug, Args)]
@@ -101,6 +101,50 @@ pub(crate) struct Names {
     /// The names of nodes, services or neurons (n0 val-a …), or `all`; in `taonet net`, `all` selects only the nodes
     #[arg(required = true)]
     names: Vec<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Restart {
+    #[command(flatten)]
+    names: Names,
+    /// Run this command from now on, in the same folder and with the same files
+    #[arg(long, value_name = "COMMAND")]
+    run: Option<String>,
+    /// Set a variable for the program from now on; repeat it for more
+    #[arg(long, value_name = "NAME=VALUE", value_parser = variable)]
+    env: Vec<(String, String)>,
+}
+
+/// Parses `NAME=VALUE`.
+pub(super) fn variable(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
+    Ok((name.to_owned(), value.to_owned()))
+}
+
+impl Restart {
+    /// Gives the programs what the network file and the options say now.
+    async fn prepare(
+        &self,
+        record: &mut NetworkRecord,
+        scope: Scope,
+        output: Output,
+    ) -> Result<(), CliError> {
+        let (chosen, _) = Action::Restart.choose(record, &self.names.names, scope)?;
+        let as_chosen = record.clone();
+        let programs = chosen.iter().filter(|member| member.node().is_none());
+        let programs = Vec::from_iter(programs.map(|member| member.name(&as_chosen)));
+        if !programs.is_empty() {
+            let inherited = Inherited::of(&record.folder())
+                .map_err(|error| system("failed to read the network's folder", &error))?;
+            super::applied_setup::apply_edits(record, &programs, &inherited, output).await?;
+        }
+
+        if self.run.is_some() || !self.env.is_empty() {
+            let names = Vec::from_iter(chosen.iter().map(|member| member.name(&as_chosen)));
+            change_programs(record, &names, self.run.as_deref(), &self.env).await?;
+        }
+        Ok(())
+    }
 }
 
 #[derive(Debug, Args)]
@@ -176,20 +220,11 @@ impl Processes {
             Processes::Kill(names) => (Action::Kill, names),
             Processes::Pause(names) => (Action::Pause, names),
             Processes::Resume(names) => (Action::Resume, names),
-            Processes::Restart(names) => (Action::Restart, names),
-        };
-
-        if action == Action::Restart {
-            let (chosen, _) = action.choose(record, &names.names, scope)?;
-            let as_chosen = record.clone();
-            let programs = chosen.iter().filter(|member| member.node().is_none());
-            let programs = Vec::from_iter(programs.map(|member| member.name(&as_chosen)));
-            if !programs.is_empty() {
-                let inherited = Inherited::of(&record.folder())
-                    .map_err(|error| system("failed to read the network's folder", &error))?;
-                super::applied_setup::apply_edits(record, &programs, &inherited, output).await?;
+            Processes::Restart(restart) => {
+                Box::pin(restart.prepare(record, scope, output)).await?;
+                (Action::Restart, restart.names)
             }
-        }
+        };
 
         let done = action.run(record, &names.names, scope, &mut output.screen()).await;
         if action == Action::Resume {

@@ -18,6 +18,9 @@ pub(crate) struct ProgramSettings {
     of_subnets: BTreeMap<u16, Env>,
     /// By the name in the network's record. Each validator of the file has an entry.
     of_programs: BTreeMap<String, Env>,
+    /// What `restart` and `net add` have set, by the same names. No edit of the file changes it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) typed: BTreeMap<String, Env>,
     pub(crate) start_timeout: Option<Duration>,
     /// The inode of the network's folder.
     inode: u64,
@@ -58,6 +61,7 @@ impl ProgramSettings {
     /// A program that was renamed or removed there still runs, and so keeps its own table.
     pub(crate) fn edited(self, record: &NetworkRecord, setup: &NetworkSpec, described: &[&str]) -> Self {
         let mut settings = ProgramSettings::of(setup, &record.neurons, record.forked_netuid());
+        settings.typed = self.typed;
         for (name, env) in self.of_programs {
             if !described.contains(&name.as_str()) {
                 settings.of_programs.entry(name).or_insert(env);
@@ -68,9 +72,14 @@ impl ProgramSettings {
         settings
     }
 
-    /// Replaces the settings of a network by those of a file.
+    /// Replaces the settings of a network by those of a file. What was typed stays with a typed command.
     pub(crate) fn store(record: &NetworkRecord, setup: &NetworkSpec) -> io::Result<()> {
-        ProgramSettings::of(setup, &record.neurons, record.forked_netuid()).write(record)
+        let mut typed = ProgramSettings::read(record)?.typed;
+        typed.retain(|name, _| {
+            record.neurons.iter().any(|neuron| neuron.name == *name && neuron.has_typed_command)
+        });
+        ProgramSettings { typed, ..ProgramSettings::of(setup, &record.neurons, record.forked_netuid()) }
+            .write(record)
     }
 
     pub(crate) fn write(mut self, record: &NetworkRecord) -> io::Result<()> {
@@ -105,8 +114,18 @@ impl ProgramSettings {
         [neuron].into_iter().chain(all.iter().filter(is_model)).find_map(|one| self.of_program(&one.name))
     }
 
+    /// Gives each validator its own copy of a table that it has from another, before the command of either changes.
+    pub(crate) fn copy_shared_tables(&mut self, all: &[NeuronRecord]) {
+        for neuron in all.iter().filter(|neuron| neuron.runs_program()) {
+            if let Some(table) = self.of_neuron(neuron, all).cloned() {
+                self.of_programs.insert(neuron.name.clone(), table);
+            }
+        }
+    }
+
     /// All tables.
     pub(crate) fn tables(&self) -> impl Iterator<Item = &Env> {
-        [&self.of_file].into_iter().chain(self.of_subnets.values()).chain(self.of_programs.values())
+        let own = self.of_programs.values().chain(self.typed.values());
+        [&self.of_file].into_iter().chain(self.of_subnets.values()).chain(own)
     }
 }

@@ -10,6 +10,9 @@ pub struct ServiceRecord {
     pub name: String,
     /// Its shell command.
     pub command: String,
+    /// Whether the command comes from `restart`, so that an edit of the network file leaves it alone.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_typed_command: bool,
     /// The folder in which it starts.
     pub workdir: PathBuf,
     /// Its `PORT`.

@@ -14,7 +14,11 @@ use crate::{
     disk::{KeyType, NeuronRecord, Work, clear_neuron_folder, imports, remove_folder, sdk, set_aside},
     launch::neurons,
 };
-use std::{collections::BTreeMap, env, fs, io, path::Path};
+use std::{
+    collections::BTreeMap,
+    env, fs, io,
+    path::{Path, PathBuf},
+};
 use taonet_api::ApiError;
 use taonet_support::layout::pastable;
 
@@ -51,18 +55,10 @@ impl Programs {
             let old =
                 old.ok_or_else(|| format!("the network has no neuron {name} to assign the program to"))?;
             let workdir = env::current_dir().and_then(fs::canonicalize).map_err(|error| error.to_string())?;
-            let mut new = [NeuronRecord {
-                work: Work::of_command(command),
-                has_typed_command: true,
-                workdir,
-                key_type: KeyType::Unstated,
-                questions: questions(old).map_err(|error| error.sentence)?,
-                ..old.clone()
-            }];
-            sdk::choose_keys(&mut new, false)?;
+            let new = with_typed_command(old, command, workdir)?;
 
             all.retain(|other| other.name != *name);
-            all.extend(new);
+            all.push(new);
         }
 
         let pairs: Vec<(usize, &NeuronRecord)> =
@@ -91,6 +87,32 @@ impl Programs {
             " neurons in the file but not in the network: {names}; add them with `taonet net add`"
         )))
     }
+}
+
+/// Describes a neuron with a command that the user has typed, and with the keys that this command needs.
+fn with_typed_command(old: &NeuronRecord, command: &str, workdir: PathBuf) -> Result<NeuronRecord, String> {
+    let mut new = NeuronRecord {
+        work: Work::of_command(command),
+        has_typed_command: true,
+        workdir,
+        key_type: KeyType::Unstated,
+        questions: questions(old).map_err(|error| error.sentence)?,
+        ..old.clone()
+    };
+    sdk::choose_keys(std::slice::from_mut(&mut new), false)?;
+    Ok(new)
+}
+
+/// Gives a neuron that has a wallet another command, which starts in the same folder.
+pub(crate) fn take_typed_command(neuron: &mut NeuronRecord, command: &str) -> Result<(), String> {
+    // A neuron from a state file has no folder yet.
+    let workdir = if neuron.workdir.as_os_str().is_empty() {
+        env::current_dir().and_then(fs::canonicalize).map_err(|error| error.to_string())?
+    } else {
+        neuron.workdir.clone()
+    };
+    *neuron = with_work_of(neuron, &with_typed_command(neuron, command, workdir)?)?;
+    Ok(())
 }
 
 /// Returns the neuron `old` with the program or the built-in policy of `new`. Fails if that cannot use `old`'s keys.

@@ -15,6 +15,7 @@ use crate::{
     control::waits::readiness,
     disk::{NeuronRecord, isolation, names, remove_folder, sdk, set_aside, wallet, warn_if_not_removed},
     launch::{MAX_NEURON_PROCESSES, environment::Owner, neurons, plan::assignment, variables},
+    lifecycle::typed,
     observe::failure::Diagnosis,
 };
 use serde::Serialize;
@@ -42,6 +43,8 @@ pub struct NewNeuron {
     pub netuid: Option<u16>,
     /// The shell command of its program, and the folder in which that starts. With the empty command nothing runs.
     pub program: Option<(String, PathBuf)>,
+    /// Further variables for the program, as names and plain values.
+    pub env: Vec<(String, String)>,
     /// Whether the program uses the official SDK, and so needs sr25519 keys.
     pub sdk: bool,
     /// The policy of a built-in neuron, as in a network file.
@@ -167,6 +170,7 @@ impl Members<'_> {
         }
 
         isolation::check(self.record, neuron.as_program())?;
+        typed::set_variables(self.record, &new.name, &new.env)?;
         variables::check(self.record, Owner::Neuron(&neuron))?;
         let added = chain.register(&neuron, new, &before).await?;
 

@@ -46,6 +46,57 @@ fn a_restart_applies_an_edited_command_and_env_but_a_typed_command_stays() {
 }
 
 #[test]
+fn a_restart_takes_a_command_and_variables_and_the_program_keeps_its_files() {
+    let home = Home::new();
+    let more = "[[service]]\nname = 'job'\ncommand = 'true'";
+    home.up(&["--name", "lab", "--setup", &network_file(&home, "old", more)]);
+    let restart = |words: &[&str]| {
+        let output = home.taonet(&[&["restart"], words].concat());
+        assert!(output.status.success(), "{}", said(&output));
+    };
+
+    restart(&["mia", "--run", "echo scores >~/state; echo saved-$WORD; exec sleep 600"]);
+    logs(&home, "mia", "saved-old");
+    restart(&["mia", "--run", "echo $(cat ~/state) $WORD $MORE; exec sleep 600", "--env", "WORD=${a=b}"]);
+    logs(&home, "mia", "scores ${a=b}");
+    restart(&["job", "--run", "echo job-$WORD", "--env", "WORD=typed"]);
+
+    // Both outlast an edit of the file, and concern no other program.
+    network_file(&home, "new", more);
+    restart(&["mia", "max", "job", "--env", "MORE=more"]);
+    logs(&home, "mia", "scores ${a=b} more");
+    logs(&home, "max", "runs-new-new");
+    assert_eq!(said(&home.taonet(&["logs", "job"])).matches("job-typed").count(), 2);
+
+    for (line, says) in [
+        ("restart n0 --run true", "n0 runs no command of yours"),
+        ("restart job --env PORT=1", "keeps its own PORT"),
+        ("restart job --run=", "a service needs a command"),
+        ("restart mia --env a-b=1", "invalid name"),
+    ] {
+        refused(&home, line, says);
+    }
+
+    run(&home, "down --keep lab");
+    home.up(&["--name", "lab", "--setup", &network_file(&home, "last", more)]);
+    logs(&home, "mia", "runs-last-last");
+}
+
+#[test]
+fn an_added_neuron_has_its_own_variables() {
+    let home = Home::new();
+    home.up(&["--setup", &network_file(&home, "old", "")]);
+    let add = ["net", "add", "new", "--miner", "--no-wait", "--run", "echo is-${WORD-unset}; exec sleep 600"];
+
+    for (options, line) in [(&["--env", "WORD=own"][..], "is-own"), (&[], "is-unset")] {
+        let added = home.taonet(&[&add[..], options].concat());
+        assert!(added.status.success(), "{}", said(&added));
+        logs(&home, "new", line);
+        run(&home, "net remove new");
+    }
+}
+
+#[test]
 fn a_restart_and_a_resume_warn_of_the_edits_that_they_do_not_apply() {
     let home = Home::new();
     let file = network_file(&home, "old", "");
