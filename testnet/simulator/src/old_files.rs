@@ -2,7 +2,7 @@
 //!
 //! Three more spellings are serde aliases on their types; `aliases` lists them.
 
-use crate::network_file::{Market, MarketSpec, NetworkSpec, Share, SubnetSpec};
+use crate::network_file::{Market, MarketSpec, NetworkSpec, Share, SubnetSpec, Wait};
 use std::fmt::Display;
 use taonet_chain::{
     ConsensusMode,
@@ -92,7 +92,7 @@ pub(crate) fn move_settings(setup: &mut NetworkSpec) -> Result<(), WrongEntry> {
         for miner in &mut subnet.miners {
             entries.take(&format!("uid.{}", miner.name), &mut miner.uid, values::count)?;
             if entries.params.contains_key(&format!("wait.{}", miner.name)) {
-                miner.wait = Some(false);
+                miner.wait = Some(Wait::Nothing);
             }
         }
 

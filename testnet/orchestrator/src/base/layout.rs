@@ -498,6 +498,11 @@ impl NeuronDir {
         Marker(self.0.join("finished"))
     }
 
+    /// The description says `wait = "commitment"`.
+    pub(crate) fn awaits_commitment(&self) -> Marker {
+        Marker(self.0.join("awaits-commitment"))
+    }
+
     /// The description says `wait = false`.
     pub(crate) fn not_awaited(&self) -> Marker {
         Marker(self.0.join("not-awaited"))

@@ -44,6 +44,7 @@ use crate::{
 use std::{env, time::Duration};
 use taonet_api::{ApiError, Client, ErrorName, proto::Production};
 use taonet_chain::CallError;
+use taonet_simulator::network_file;
 use taonet_subnets::values;
 use tokio::time::{Instant, sleep};
 
@@ -435,6 +436,7 @@ pub fn is_lost(facts: &Facts) -> bool {
 pub(crate) fn lack(neuron: &NeuronRecord) -> &'static str {
     match (neuron.is_validator(), neuron.is_built_in()) {
         (true, _) => "set no weights",
+        _ if neuron.wait() == network_file::Wait::Commitment => "published no commitment",
         (false, false) => "sent no successful transaction",
         (false, true) => "not published an axon",
     }

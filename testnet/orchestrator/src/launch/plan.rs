@@ -55,7 +55,7 @@ use taonet_node::{
 };
 use taonet_p2p::Address;
 use taonet_simulator::network_file::{
-    NetworkSpec, Preset, SDK_TEMPO,
+    NetworkSpec, Preset, SDK_TEMPO, Wait,
     keys::{self, KeyName},
 };
 use taonet_subnets::amount::Tao;
@@ -164,26 +164,28 @@ impl Options {
         self.tempo == Some(SDK_TEMPO) || (self.slot_ms.is_none() && !is_in_file)
     }
 
-    /// Whether the description lets the start wait for this neuron.
-    pub(crate) fn waits_for(&self, neuron: &NeuronRecord) -> bool {
-        self.awaited()(neuron)
-    }
-
-    /// Returns a test like [`Options::waits_for`], which is cheaper to apply to many neurons.
-    fn awaited(&self) -> impl Fn(&NeuronRecord) -> bool {
+    /// Returns a function that tells what the start waits for. It takes a neuron, and what was awaited of it so far.
+    /// That stays without a description, or if it was nothing.
+    pub(crate) fn waits(&self) -> impl Fn(&NeuronRecord, Wait) -> Wait {
         // On a fork, the first subnet of the description stands for the forked one, so netuids are not compared.
         let is_fork = self.fork.is_some();
         let netuid_key = move |netuid: u16| if is_fork { None } else { Some(netuid) };
         let subnets = self.setup.iter().flat_map(NetworkSpec::numbered);
 
-        let mut not_awaited = BTreeSet::new();
+        let mut described = BTreeMap::new();
         for (netuid, subnet) in subnets.take(if is_fork { 1 } else { usize::MAX }) {
-            for miner in subnet.miners.iter().filter(|miner| !miner.is_awaited()) {
-                not_awaited.insert((netuid_key(netuid), keys::uri(&miner.name, KeyName::Hot)));
+            for (name, wait) in subnet.miners.iter().filter_map(|miner| Some((&miner.name, miner.wait?))) {
+                described.insert((netuid_key(netuid), keys::uri(name, KeyName::Hot)), wait);
             }
         }
 
-        move |neuron| !not_awaited.contains(&(netuid_key(neuron.netuid), Some(neuron.uri.clone())))
+        let has_setup = self.setup.is_some();
+        move |neuron, earlier| {
+            if !has_setup || earlier == Wait::Nothing {
+                return earlier;
+            }
+            described.get(&(netuid_key(neuron.netuid), Some(neuron.uri.clone()))).copied().unwrap_or_default()
+        }
     }
 
     /// Whether the genesis comes from the development preset, rather than from a fork or a description.
@@ -426,9 +428,9 @@ fn write(
 
     let neurons = neurons.into_iter().map(|neuron| neurons::write(neuron, dir, ports));
     let neurons = neurons.collect::<io::Result<Vec<_>>>()?;
-    let is_awaited = options.awaited();
-    for neuron in neurons.iter().filter(|neuron| !is_awaited(neuron)) {
-        neuron.folder().not_awaited().set()?;
+    let wait_for = options.waits();
+    for neuron in &neurons {
+        neuron.set_wait(wait_for(neuron, Wait::default()))?;
     }
 
     let preset = match (&options.fork, &options.setup) {

@@ -162,13 +162,15 @@ fn prepare(
     rebuild_deleted_nodes(record).map_err(unwritable)?;
     plan::nodes::move_to_free_ports(&mut record.nodes, sdk_port, ports).map_err(unwritable)?;
     services::assign(record, options, ports)?;
+    let wait_for = options.waits();
     for (index, neuron) in record.neurons.iter_mut().enumerate() {
+        let wait = wait_for(neuron, neuron.wait());
         if let Some(new) = changed.remove(&index) {
-            let is_awaited = !neuron.folder().not_awaited().is_set() && options.waits_for(&new);
-            *neuron = assignment::replace(neuron, new, is_awaited, &record.dir, ports).map_err(unwritable)?;
+            *neuron = assignment::replace(neuron, new, wait, &record.dir, ports).map_err(unwritable)?;
             continue;
         }
 
+        neuron.set_wait(wait).map_err(unwritable)?;
         neuron.axon_port =
             neuron.axon_port.map(|port| ports.reserve(port)).transpose().map_err(unwritable)?;
 

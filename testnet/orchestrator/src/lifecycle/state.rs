@@ -336,10 +336,11 @@ impl StateFile {
 
         nodes::introduce(&nodes, &[]).map_err(unwritable)?;
 
+        let wait_for = options.waits();
         let neurons = if options.bare { Vec::new() } else { neurons };
         let neurons = neurons.into_iter().zip(&description.neurons).map(|(neuron, old)| {
-            let is_awaited = old.is_awaited && options.waits_for(&neuron);
-            assignment::write(neuron, is_awaited, dir, ports)
+            let wait = wait_for(&neuron, if old.is_awaited { Wait::Transaction } else { Wait::Nothing });
+            assignment::write(neuron, wait, dir, ports)
         });
 
         let record = NetworkRecord {

@@ -42,7 +42,7 @@ pub(crate) use forms::as_text;
 pub use forms::{Count, is_like_path};
 pub use market::{Market, MarketSpec, Share};
 pub use presets::{Preset, SDK_SLOT_MS, SDK_TEMPO};
-pub use programs::{ProgramSpec, Role, ServiceSpec};
+pub use programs::{ProgramSpec, Role, ServiceSpec, Wait};
 pub(crate) use refusal::Refusal;
 pub(crate) use roster::Roster;
 
@@ -276,8 +276,9 @@ pub struct MinerSpec {
     /// As for a validator.
     #[serde(default, skip_serializing_if = "Env::is_empty")]
     pub env: Env,
-    /// Whether network startup waits for this miner's first transaction; by default `true`.
-    pub wait: Option<bool>,
+    /// Whether the start waits for this miner's first transaction; by default `true`. With `"commitment"`, it waits
+    /// until its program has published a commitment.
+    pub wait: Option<Wait>,
     /// Whether `up --until-epoch` fails if its program earns nothing; by default `true`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub earns: Option<bool>,
@@ -538,9 +539,9 @@ impl MinerSpec {
         }
     }
 
-    /// Whether a network of processes waits for the first transaction of this miner's program.
+    /// Whether a network of processes waits for this miner's program.
     pub fn is_awaited(&self) -> bool {
-        self.wait.unwrap_or(true)
+        self.wait != Some(Wait::Nothing)
     }
 
     /// Sets the policy.

@@ -1,8 +1,10 @@
 //! The services of a description, and what each of its programs is given. A simulation ignores both.
 
 use super::{NetworkSpec, env::Env, forms};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::time::Duration;
+use taonet_chain::genesis::ParamText;
+use taonet_subnets::values;
 
 /// A program that is no neuron, such as a database, an API or a scheduler.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
@@ -25,6 +27,45 @@ pub struct ServiceSpec {
 impl ServiceSpec {
     /// The variable with a service's port. No table `env` changes it.
     pub const PORT: &str = "PORT";
+}
+
+/// What the start of a network waits for, before it calls a miner ready.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Wait {
+    /// `wait = false`.
+    Nothing,
+    /// `wait = true`: its first transaction.
+    #[default]
+    Transaction,
+    /// `wait = "commitment"`.
+    Commitment,
+}
+
+impl Wait {
+    const COMMITMENT: &str = "commitment";
+}
+
+impl<'de> Deserialize<'de> for Wait {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Wait, D::Error> {
+        let ParamText(text) = ParamText::deserialize(from)?;
+        match values::boolean(&text) {
+            Ok(true) => Ok(Wait::Transaction),
+            Ok(false) => Ok(Wait::Nothing),
+            Err(_) if text.eq_ignore_ascii_case(Wait::COMMITMENT) => Ok(Wait::Commitment),
+            Err(_) => {
+                Err(de::Error::custom("invalid value for `wait`: expected true or false, or \"commitment\""))
+            }
+        }
+    }
+}
+
+impl Serialize for Wait {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Wait::Commitment => to.serialize_str(Wait::COMMITMENT),
+            wait => to.serialize_bool(*wait == Wait::Transaction),
+        }
+    }
 }
 
 /// What a program is to its network.

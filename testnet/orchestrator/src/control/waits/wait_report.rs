@@ -103,7 +103,11 @@ impl Awaited {
             if !facts.is_validator {
                 if facts.lack() == Some(Lack::FirstWork) && !has_submitted(&client, neuron).await? {
                     let refusal = refused_calls::first(neuron).map(|refusal| refusal.summary());
-                    let what = if facts.is_custom { "first transaction" } else { "axon" };
+                    let what = match facts.chain {
+                        Some(chain) if chain.lacks_commitment => "commitment",
+                        _ if facts.is_custom => "first transaction",
+                        _ => "axon",
+                    };
                     self.add(what, neuron, format!("it has {}", lack(neuron)), refusal);
                 }
             } else if facts.is_custom {

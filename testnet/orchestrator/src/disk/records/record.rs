@@ -43,7 +43,7 @@ use taonet_chain::{
 };
 use taonet_explain::roles::NeuronRole;
 use taonet_node::config::Settings;
-use taonet_simulator::network_file::Preset;
+use taonet_simulator::network_file::{Preset, Wait};
 use taonet_support::{files, pid_note};
 
 /// The version of the file format.
@@ -265,6 +265,27 @@ impl NeuronRecord {
     /// Whether the neuron is expected to send a transaction.
     pub(crate) fn is_awaited(&self) -> bool {
         !self.is_idle() && !self.folder().not_awaited().is_set()
+    }
+
+    /// What a start waits for. A built-in miner publishes no commitment.
+    pub(crate) fn wait(&self) -> Wait {
+        if self.folder().not_awaited().is_set() {
+            Wait::Nothing
+        } else if !self.is_built_in() && self.folder().awaits_commitment().is_set() {
+            Wait::Commitment
+        } else {
+            Wait::Transaction
+        }
+    }
+
+    pub(crate) fn set_wait(&self, wait: Wait) -> io::Result<()> {
+        let folder = self.folder();
+        for (marker, meaning) in
+            [(folder.not_awaited(), Wait::Nothing), (folder.awaits_commitment(), Wait::Commitment)]
+        {
+            if wait == meaning { marker.set() } else { marker.clear() }?;
+        }
+        Ok(())
     }
 
     pub(crate) fn coldkey(&self) -> Option<AccountId> {

@@ -20,6 +20,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_api::ApiError;
+use taonet_simulator::network_file::Wait;
 use taonet_support::layout::pastable;
 
 /// What the options say about the neurons of a network.
@@ -186,14 +187,12 @@ pub(crate) fn is_same(old: &NeuronRecord, new: &NeuronRecord) -> bool {
 /// Writes the folder of a neuron.
 pub(crate) fn write(
     neuron: NeuronRecord,
-    is_awaited: bool,
+    wait: Wait,
     network: &Path,
     ports: &mut Ports,
 ) -> io::Result<NeuronRecord> {
     let neuron = neurons::write(neuron, network, ports)?;
-    if !is_awaited {
-        neuron.folder().not_awaited().set()?;
-    }
+    neuron.set_wait(wait)?;
     Ok(neuron)
 }
 
@@ -201,7 +200,7 @@ pub(crate) fn write(
 pub(crate) fn replace(
     old: &NeuronRecord,
     new: NeuronRecord,
-    is_awaited: bool,
+    wait: Wait,
     network: &Path,
     ports: &mut Ports,
 ) -> io::Result<NeuronRecord> {
@@ -218,7 +217,7 @@ pub(crate) fn replace(
         set_aside(&dir)?;
     }
 
-    let neuron = write(new, is_awaited, network, ports)?;
+    let neuron = write(new, wait, network, ports)?;
     for (bytes, file) in logs.into_iter().flatten() {
         fs::write(file, bytes)?;
     }

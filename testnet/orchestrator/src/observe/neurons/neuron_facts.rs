@@ -25,6 +25,7 @@ use taonet_api::{
     proto::{Metagraph, Neuron, Subnet},
 };
 use taonet_chain::AccountId;
+use taonet_simulator::network_file::Wait;
 
 /// Among how many of a miner's last calls one must have succeeded.
 const LAST_CALLS: usize = 16;
@@ -115,6 +116,11 @@ impl<'c> Look<'c> {
                 chain.has_succeeded =
                     calls.calls.iter().any(|call| call.is_in_block() && call.error.is_none());
             }
+        }
+
+        if neuron.wait() == Wait::Commitment {
+            let hotkey = client.hotkey(&neuron.account()?, Some(neuron.netuid)).await?;
+            chain.lacks_commitment = hotkey.subnets.iter().all(|subnet| subnet.commitment_json.is_none());
         }
 
         // A restarted neuron is back once it has sent a transaction, or its axon accepts connections.

@@ -10,7 +10,8 @@
 //!    connections.
 //! 2. Afterwards a custom validator *owes* weights from each epoch until it has set the next ones.
 //! 3. The end of a thread or a task counts only while the program has done nothing since (`watchdog.rs`).
-//! 4. A program that may crash, and has, is treated like one that the user has paused.
+//! 4. A miner with `wait = "commitment"` also starts for as long as the chain has no commitment of it.
+//! 5. A program that may crash, and has, is treated like one that the user has paused.
 
 use super::watchdog::Kind;
 
@@ -68,6 +69,8 @@ pub struct OnChain {
     /// coldkey count too.
     pub(crate) has_sent: bool,
     pub(crate) has_succeeded: bool,
+    /// Whether the start waits for its commitment, and the chain has none.
+    pub(crate) lacks_commitment: bool,
 }
 
 /// What a neuron has yet to send.
@@ -133,7 +136,7 @@ impl Facts {
         // After a restart, what the chain has from the earlier run does not count.
         let has_worked =
             if self.is_validator { chain.has_set_weights() } else { chain.has_axon || chain.has_succeeded };
-        if !self.is_back.unwrap_or(has_worked) {
+        if !self.is_back.unwrap_or(has_worked) || chain.lacks_commitment {
             return Some(Lack::FirstWork);
         }
 
@@ -181,7 +184,8 @@ impl Facts {
     /// Whether it is a restarted miner that has no axon, but has sent a call before. Its commitment may still be on the
     /// chain, so it may send nothing new. A wait that runs out of time for it does not fail.
     pub(crate) fn may_rest(&self) -> bool {
-        let has_committed = self.chain.is_some_and(|chain| chain.has_sent && !chain.has_axon);
+        let has_committed =
+            self.chain.is_some_and(|chain| chain.has_sent && !chain.has_axon && !chain.lacks_commitment);
         !self.is_validator && self.is_back.is_some() && has_committed
     }
 }
@@ -205,6 +209,7 @@ mod tests {
                 "new" => chain.registered_at = 35,
                 "early" => chain.height = 37,
                 "axon" => chain.has_axon = true,
+                "uncommitted" => chain.lacks_commitment = true,
                 "failed-call" => chain.has_sent = true,
                 "call" => (chain.has_sent, chain.has_succeeded) = (true, true),
                 "old-weights" => (chain.has_sent, chain.last_update) = (true, 19),
@@ -233,6 +238,8 @@ mod tests {
             ("miner failed-call", State::Starting),
             ("miner call", State::Working),
             ("miner axon", State::Working),
+            ("miner axon uncommitted", State::Starting),
+            ("miner back uncommitted", State::Starting),
             ("miner not-awaited", State::Working),
             ("miner axon restarted", State::Starting),
             ("miner back", State::Working),

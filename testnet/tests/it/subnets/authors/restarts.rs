@@ -149,3 +149,24 @@ fn status_names_a_neuron_that_has_been_deregistered() {
     assert_eq!(status["well"], true);
     assert!(said(&home.taonet(&["status"])).contains(note));
 }
+
+#[test]
+fn a_start_waits_for_the_commitment_of_a_miner_if_the_file_says_so() {
+    let home = Home::new();
+    let up = |wait: &str, then: &str| {
+        let command = format!("taonet axon set 1 --ip 127.0.0.1 --port 9; {then}");
+        let miner = format!("{{ name = 'mia', sdk = false, wait = {wait}, command = '{command}' }}");
+        let text = format!(
+            "network = {{ authorities = 1, slot_ms = 20 }}\n[[subnet]]\nname = 's'\nminers = [{miner}]"
+        );
+        format!("up -d --no-sync --setup {}", write(&home, "lab.toml", &text))
+    };
+    refused(&home, &up("'axon'", "true"), "expected true or false, or \"commitment\"");
+    refused(&home, &up("'commitment'", "true"), "exited with code 0, but has published no commitment");
+
+    run(&home, &up("true", "true"));
+    run(&home, "down");
+
+    run(&home, &up("'commitment'", "taonet tx set-commitment --netuid 1 model; exec sleep 600"));
+    assert!(run(&home, "query hotkey mia")["subnets"][0]["commitment_json"].is_object());
+}
