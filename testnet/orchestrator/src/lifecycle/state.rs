@@ -35,6 +35,7 @@ use taonet_chain::Genesis;
 use taonet_consensus::Production;
 use taonet_explain::roles::NeuronRole;
 use taonet_node::{config::load_genesis, store::Saved};
+use taonet_simulator::network_file::Wait;
 
 /// The largest number of neurons in a state file, with those that have no program.
 const MAX_SAVED_NEURONS: usize = 4_096;

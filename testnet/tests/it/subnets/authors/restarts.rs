@@ -167,6 +167,6 @@ fn a_start_waits_for_the_commitment_of_a_miner_if_the_file_says_so() {
     run(&home, &up("true", "true"));
     run(&home, "down");
 
-    run(&home, &up("'commitment'", "taonet tx set-commitment --netuid 1 model; exec sleep 600"));
-    assert!(run(&home, "query hotkey mia")["subnets"][0]["commitment_json"].is_object());
+    run(&home, &up("'commitment'", "taonet axon commit -u 1 --data model; exec sleep 600"));
+    assert!(run(&home, "query hotkey mia")["subnets"][0]["commitment"].is_object());
 }
