@@ -215,7 +215,8 @@ impl Cause {
             }
             Some(message) => format!("the variable {name} is empty or not set: {message}"),
             None => format!(
-                "the variable {name} is not set; set it under `env` or in your shell, or write `$${{` for the text `${{`"
+                "the variable {name} is not set; set it under `env` or in your shell, or write `$${{` for the \
+                 text `${{`"
             ),
         }
     }
