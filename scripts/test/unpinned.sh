@@ -1,6 +1,7 @@
 #!/bin/sh
 # Follows the tutorial with the wheel of `make wheel`, on the newest SDK and on the newest SDK 10. Each gets a new
-# environment, in which pip chooses every package. The arguments name more test files of testnet/tests/sdk.
+# environment, in which pip chooses every package, and must have the names that the shim patches.
+# The arguments name more test files of testnet/tests/sdk.
 set -eu
 cd "$(dirname "$0")/../.."
 . scripts/common.sh
@@ -23,7 +24,8 @@ test_newest() (
 
     cd testnet/tests/sdk
     # These files import the package from the sources, so the wheel's plugin stays out.
-    HOME=$home pytest -q -p no:cacheprovider -p no:taonet -W ignore::DeprecationWarning --tb=short test_tutorial.py "$@"
+    HOME=$home pytest -q -p no:cacheprovider -p no:taonet -W ignore::DeprecationWarning --tb=short \
+        test_tutorial.py test_patched_names.py "$@"
 )
 
 test_newest bittensor "$@"

@@ -10,8 +10,10 @@ compares them with what its object has seen. A request would count against injec
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
+from functools import partial
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from taonet_patches import methods
@@ -43,37 +45,41 @@ def events() -> set[tuple[str, bytes]]:
     return found
 
 
-def clearing(*caches: str) -> Callable[[Function], Function]:
+def is_stale(client: Any, address: str | None = None) -> bool:
+    """Whether there has been an event since the last call for this object and address."""
+    now, seen = events(), vars(client).setdefault("_taonet_events", {})
+    before, seen[address] = seen.get(address, set()), now
+    return not now <= before
+
+
+def clearing(caches: str, real: Function) -> Function:
     """Wraps a method, so that it first calls these dotted attributes of its object after a revert or a restart."""
 
-    def refresh(client: Any) -> None:
-        from operator import attrgetter
+    def method(client: Any, *values: Any, **named: Any) -> Any:
+        for name in caches.split() if is_stale(client) else []:
+            # Older releases have fewer caches.
+            with suppress(AttributeError):
+                attrgetter(name)(client)()
+        return real(client, *values, **named)
 
-        now = events()
-        if not now <= vars(client).get("_taonet_events", set()):
-            client._taonet_events = now
-            for name in caches:
-                # Older releases have fewer caches.
-                with suppress(AttributeError):
-                    attrgetter(name)(client)()
-
-    def wrap(real: Function) -> Function:
-        def method(client: Any, *values: Any, **named: Any) -> Any:
-            refresh(client)
-            return real(client, *values, **named)
-
-        return method
-
-    return wrap
+    return method
 
 
-OF_SUBTENSOR = clearing("_get_block_hash.cache_clear")
-OF_INTERFACE = clearing(
-    "_nonces.clear",
-    "_get_block_hash.cache_clear",
-    "_cached_get_block_hash._cache.cache.clear",
-    "runtime_cache.blocks.cache.clear",
-    "runtime_cache.blocks_reverse.cache.clear",
+def clearing_nonces(real: Function) -> Function:
+    def method(cache: Any, address: str, *values: Any, **named: Any) -> Any:
+        if is_stale(cache, address):
+            cache.clear(address)
+        return real(cache, address, *values, **named)
+
+    return method
+
+
+OF_CONNECTION = partial(clearing, "_block_hash_by_number._data.clear")
+OF_SUBTENSOR = partial(clearing, "_get_block_hash.cache_clear")
+OF_INTERFACE = partial(
+    clearing,
+    "_nonces.clear _get_block_hash.cache_clear _cached_get_block_hash._cache.cache.clear "
+    "runtime_cache.blocks.cache.clear runtime_cache.blocks_reverse.cache.clear",
 )
 
 PATCHES: Patches = {
@@ -85,8 +91,8 @@ PATCHES: Patches = {
     "bittensor.core.subtensor": [methods("Subtensor", "get_block_hash", OF_SUBTENSOR)],
     "bittensor.core.async_subtensor": [methods("AsyncSubtensor", "get_block_hash", OF_SUBTENSOR)],
     # SDK 11.
-    "bittensor._transport.extrinsics": [methods("NonceCache", "next_for reserve pin", clearing("_nonces.clear"))],
-    "bittensor._transport.interface": [
-        methods("SubstrateConnection", "get_block_hash", clearing("_block_hash_by_number._data.clear")),
+    "bittensor._transport.extrinsics": [
+        methods("NonceCache", "next_for reserve pin pin_if_unreserved", clearing_nonces),
     ],
+    "bittensor._transport.interface": [methods("SubstrateConnection", "get_block_hash", OF_CONNECTION)],
 }

@@ -204,10 +204,13 @@ class Timelocks:
         return self.guard.remember(shielded) if self.guard.finds_ciphertext(bytes(plaintext)) else shielded
 
 
+#: The functions that are replaced, as far as a library has them.
+NAMES = [*OF_WEIGHTS, "get_encrypted_commitment", "encrypt", "encrypt_at_round", "encrypt_mlkem768"]
+NAMES += ["get_latest_round", "get_signature_for_round", "decrypt", "decrypt_with_signature"]
+
+
 def patch_timelocks(guard: LeakGuard, module: ModuleType, prefix: str = "") -> None:
-    names = [*OF_WEIGHTS, "get_encrypted_commitment", "encrypt", "encrypt_at_round", "encrypt_mlkem768"]
-    names += ["get_latest_round", "get_signature_for_round", "decrypt", "decrypt_with_signature"]
-    real = {name: getattr(module, prefix + name) for name in names if hasattr(module, prefix + name)}
+    real = {name: getattr(module, prefix + name) for name in NAMES if hasattr(module, prefix + name)}
 
     timelocks = Timelocks.loaded[module.__name__] = Timelocks(module.__name__, real, guard)
     for name, function in real.items():

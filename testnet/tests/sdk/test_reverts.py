@@ -90,6 +90,25 @@ def test_a_revert_between_the_nonce_and_the_submission_stalls_no_validator(tmp_p
 
 if IS_11:
 
+    def test_concurrent_transfers_get_different_nonces_after_a_revert(net):
+        wallet, to = net.wallet("ann"), net["ben"].coldkey
+
+        async def main():
+            # A new client notes the nonces before its first one as a gap.
+            async with bt.Subtensor(net.sdk_url) as client:
+                for _ in range(2):
+                    before = net.balance("ben")
+                    calls = [bt.Transfer(dest_ss58=to, amount_tao=tao) for tao in (1, 2, 3)]
+                    await asyncio.gather(*(client.execute(call, wallet, wait_for_finalization=False) for call in calls))
+                    assert net.balance("ben") == before + 6
+                    net.revert("start")
+
+        net.checkpoint("start")
+        with bt.Subtensor(net.sdk_url) as client:
+            for _ in range(5):
+                transfer(client, net, 1)
+        asyncio.run(asyncio.wait_for(main(), 120))
+
     def test_the_generated_validator(tmp_path):
         subprocess.run(["taonet", "init", "--python", "--sdk", tmp_path / "mine"], check=True)
 
