@@ -1,7 +1,7 @@
 """Makes a program that runs in a copy of its project import the project's modules from that copy.
 
 An editable install (`pip install -e`, uv, Poetry) leads to the original. A module that saves files beside its source
-would then change the user's project.
+would then change the user's project. A program may also install the copy itself, which `isolation/editable.rs` undoes.
 
 `sitecustomize.py` calls `install`. The copy of `/a/b` is `ROOT/a/b` (see `programs/isolation/workdir.rs`).
 """
@@ -9,7 +9,9 @@ would then change the user's project.
 from __future__ import annotations
 
 import os
+import site
 import sys
+from contextlib import suppress
 from functools import cache
 from importlib.util import spec_from_file_location
 from typing import TYPE_CHECKING
@@ -54,7 +56,19 @@ class Finder:
         return copied or spec
 
 
+def note_site_packages(notes: str) -> None:
+    """Adds the folders into which this Python installs packages to a file."""
+    folders = {os.path.realpath(folder) for folder in [*site.getsitepackages(), site.getusersitepackages()]}
+
+    # The network's folder may have been removed.
+    with suppress(OSError), open(notes, "a+", encoding="utf-8", errors="replace") as file:
+        file.seek(0)
+        file.write("".join(f"{folder}\n" for folder in folders.difference(file.read().splitlines())))
+
+
 def install(root: str) -> None:
+    note_site_packages(os.path.join(root, os.pardir, os.pardir, "site-packages"))
+
     # An editable install may have put its finder first, as scikit-build-core does. Only the finder that patches modules
     # comes before this one, because it asks all others.
     apply_patches({})

@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import sysconfig
 import warnings
 from pathlib import Path
 
@@ -65,6 +66,26 @@ def test_uv_run_fills_a_missing_environment_in_the_copy(project: Path) -> None:
     assert not (project / ".venv").exists()
 
 
+@pytest.mark.parametrize("venv", ["{project}/.venv", "{home}/deep/elsewhere"])
+def test_an_editable_install_by_a_program_leaves_the_environment_working(home: Path, project: Path, venv: str) -> None:
+    environment = Path(venv.format(project=project, home=home))
+    write_package(project)
+    settings = (project / "pyproject.toml").read_text()
+    write(project / "pyproject.toml", settings.replace('"1"', '"1", scripts = { mine = "mysubnet:main" }'))
+    write(project / "src/mysubnet/__init__.py", "def main(): print(__file__)")
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", environment], check=True)
+
+    # The new environment borrows pip and the build backend from this one.
+    [packages] = environment.glob("lib/*/site-packages")
+    write(packages / "tools.pth", sysconfig.get_path("purelib"))
+    python = f"{os.path.relpath(environment, project) if project in environment.parents else environment}/bin/python"
+    with Taonet(project) as taonet:
+        taonet.up(network(f"{python} -m pip install --no-index --no-build-isolation -e ."), timeout=300)
+
+    found = subprocess.check_output([environment / "bin/mine"], text=True)
+    assert Path(found.strip()).samefile(project / "src/mysubnet/__init__.py")
+
+
 # For a package at the top of its project, setuptools installs a finder like this instead of a path.
 # That of scikit-build-core comes before all others.
 FINDER = """
@@ -111,6 +132,15 @@ def test_the_report_names_changes_of_the_project_and_fails_no_test(pytester: pyt
     done = subprocess.run([sys.executable, "-m", "pytest", "-W", "error::UserWarning"], capture_output=True, text=True)
     assert "2 passed, 1 warning" in done.stdout, done.stdout
     assert "scores.txt" in done.stdout and "`share`" in done.stdout
+
+
+def test_a_report_in_the_project_is_no_change_by_a_program(project: Path) -> None:
+    with warnings.catch_warnings(record=True) as reported:
+        warnings.simplefilter("always", UserWarning)
+        with Taonet(project) as taonet:
+            taonet.up(network(f"echo page > {project}/own.html")).report(project / "report.html")
+    [warning] = [str(one.message) for one in reported]
+    assert "own.html" in warning and "report.html" not in warning
 
 
 def test_a_timeout_ends_with_one_sentence_about_the_copy(project: Path) -> None:

@@ -488,6 +488,26 @@ impl NeuronDir {
         Marker(self.0.join("killed"))
     }
 
+    /// The service is about to start, or comes after one that has failed to.
+    pub(crate) fn not_started(&self) -> Marker {
+        Marker(self.0.join("not-started"))
+    }
+
+    /// The service's port has answered since its start.
+    pub(crate) fn listened(&self) -> Marker {
+        Marker(self.0.join("listened"))
+    }
+
+    /// The service's next start succeeds even if its port still answers.
+    pub(crate) fn may_keep_port(&self) -> Marker {
+        Marker(self.0.join("may-keep-port"))
+    }
+
+    /// The program was too slow to stop, and no command has said so yet.
+    pub(crate) fn stop_timed_out(&self) -> Marker {
+        Marker(self.0.join("stop-timed-out"))
+    }
+
     /// Locked while `taonet restart` replaces the process.
     pub(crate) fn restarting(&self) -> Marker {
         Marker(self.0.join("restarting"))
@@ -557,7 +577,7 @@ impl NeuronDir {
         const NAMES: &str = "coldkey coldkeypub.txt empty-scores failed-tasks.json failure.json finished home hotkeys \
             key killed link.json log log.old log.orphans log.pid log.start longest-sleep.json missed-blocks \
             not-awaited opened-wallet questions replaced.json restarting scores.json shim-problem.json shim.lock \
-            started.json trouble.json undecided waits-for-miners workdir shim.lock shim-problem.json";
+            started.json trouble.json undecided waits-for-miners workdir first-wait log.shown stop-timed-out";
         NAMES.split(' ').any(|name| entry == self.0.join(name))
     }
 
@@ -599,6 +619,11 @@ impl NeuronDir {
     /// The longest sleep that the shim has shortened.
     pub(crate) fn longest_sleep(&self) -> PathBuf {
         self.0.join("longest-sleep.json")
+    }
+
+    /// The line of code at which the program waits, while `max_sleep` leaves it alone. The shim spells this name too.
+    pub(crate) fn first_wait(&self) -> Marker {
+        Marker(self.0.join("first-wait"))
     }
 
     /// The program polls the height, and has missed most blocks. The shim spells this name too.
@@ -671,6 +696,16 @@ impl IsolationDir {
     /// The file that is being copied.
     pub(crate) fn unfinished_copy(&self) -> PathBuf {
         self.workdir().join("unfinished")
+    }
+
+    /// The user's settings for Git that the programs get.
+    pub(crate) fn git_settings(&self) -> PathBuf {
+        self.workdir().join("gitconfig")
+    }
+
+    /// A line for each folder of packages that the programs' Python has used. The shim spells this name too.
+    pub(crate) fn site_packages_notes(&self) -> PathBuf {
+        self.0.join("site-packages")
     }
 
     pub(crate) fn workdir_manifest(&self) -> PathBuf {

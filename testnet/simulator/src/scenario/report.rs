@@ -21,6 +21,10 @@ use taonet_support::text::{is_control, printable_lines};
 
 /// The markup of the page, for running networks and for reports.
 pub const HTML: &str = include_str!("../../page/index.html");
+/// The part of that markup by which a page of taonet is recognized.
+pub const HEADING: &str = "τ</b> taonet <span";
+/// How much of an existing file is read to recognize it.
+pub const HEAD_BYTES: u64 = 1 << 20;
 /// The page's style sheet.
 pub const STYLE: &str = include_str!("../../page/page.css");
 /// The script that draws plots. It is part of [`SCRIPT`], and the playground uses it too.

@@ -12,12 +12,9 @@ use std::{
 use taonet_chain::encoding::expect_serialized;
 use taonet_simulator::scenario::{
     Report,
-    report::{Page, csv, html, note},
+    report::{HEAD_BYTES, HEADING, Page, csv, html, note},
 };
 use taonet_support::{files, text::printable_json};
-
-/// How much of an existing file is read to recognize it.
-const HEAD_BYTES: u64 = 1 << 20;
 
 /// The file with the command that repeats a failed scenario.
 pub(super) const RERUN_FILE: &str = "again.txt";
@@ -43,7 +40,7 @@ pub(super) enum Kind {
 impl Kind {
     /// Whether `old`, the start of a file, is an earlier version of `new`. This must also hold for earlier releases.
     fn recognizes(&self, old: &str, new: &str) -> bool {
-        let is_page_with = |part: &str| old.contains("τ</b> taonet <span") && old.contains(part);
+        let is_page_with = |part: &str| old.contains(HEADING) && old.contains(part);
         match self {
             Kind::RunPage => is_page_with(r#"<script id="recording""#),
             Kind::IndexPage => is_page_with(r#"<main class="index">"#),

@@ -3,6 +3,7 @@
 mod edits;
 mod git;
 mod home;
+mod installs;
 mod saved_work;
 mod share;
 

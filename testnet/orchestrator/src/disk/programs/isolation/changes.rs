@@ -1,16 +1,18 @@
 //! Notices when the working folder of a test's programs changes. It cannot tell who has changed it.
 
 use super::{
-    file_kinds::{BYTECODE, is_installed},
+    file_kinds::{BYTECODE, is_installed, is_left_by_reader},
     settings::read_json,
     stamp::{Name, Stamp},
 };
 use crate::base::IsolationDir;
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
-    fs, io,
+    fs,
+    io::{self, Read},
     path::{Path, PathBuf},
 };
+use taonet_simulator::scenario::report::{HEAD_BYTES, HEADING};
 use taonet_support::files;
 
 /// How many entries below a working folder are watched. The upper folders come first.
@@ -59,7 +61,20 @@ pub(super) fn since_start(dir: &IsolationDir) -> io::Result<Vec<PathBuf>> {
         let differing = names.into_iter().filter(|name| before.get(*name) != now.get(*name));
         changed.extend(differing.map(|name| folder.join(&name.0)));
     }
+    changed.retain(|path| !is_report(path));
     Ok(changed)
+}
+
+/// Whether this is a page that taonet has written, which the test itself has asked for.
+fn is_report(path: &Path) -> bool {
+    let is_page = path.extension().is_some_and(|extension| extension == "html");
+    is_page && path.is_file() && head_of(path).is_ok_and(|head| head.contains(HEADING))
+}
+
+fn head_of(file: &Path) -> io::Result<String> {
+    let mut head = Vec::new();
+    fs::File::open(file)?.take(HEAD_BYTES).read_to_end(&mut head)?;
+    Ok(String::from_utf8_lossy(&head).into_owned())
 }
 
 /// The entries of a folder, without those that tools change. `None` if it has more than `limit`, or cannot be listed.
@@ -75,7 +90,8 @@ fn list(folder: &Path, limit: usize) -> Option<Listing> {
         let Some(stamp) = Stamp::of(&path) else { continue };
 
         let is_of_tool = || path.ends_with(".git") || path.ends_with(BYTECODE) || is_installed(&path);
-        if stamp != Stamp::Folder || !is_of_tool() {
+        let is_left_out = if stamp == Stamp::Folder { is_of_tool() } else { is_left_by_reader(&path) };
+        if !is_left_out {
             listing.insert(Name(entry.file_name().into()), stamp);
         }
     }

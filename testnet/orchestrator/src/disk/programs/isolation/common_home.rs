@@ -66,7 +66,7 @@ fn moved(
 }
 
 /// Where the user has what usually lies at this name in the home.
-fn original(users_home: &Path, name: &Path) -> PathBuf {
+pub(super) fn original(users_home: &Path, name: &Path) -> PathBuf {
     let path =
         moved(env::var_os).find_map(|(_, folder, path)| Some(path.join(name.strip_prefix(folder).ok()?)));
     path.filter(|_| name != Path::new(NEVER_MOVED)).unwrap_or_else(|| users_home.join(name))

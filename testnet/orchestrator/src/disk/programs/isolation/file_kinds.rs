@@ -1,7 +1,10 @@
-//! Which of the user's files are caches or tools. None of these is copied.
+//! Which of the user's files are caches, tools or installed packages. None of these is copied.
 
 use std::{
     env,
+    ffi::OsStr,
+    fs::Metadata,
+    os::unix::ffi::OsStrExt,
     path::{Path, PathBuf},
 };
 
@@ -12,6 +15,9 @@ pub(crate) const OF_SDK: &str = ".bittensor";
 
 /// Where Python keeps compiled code. It rewrites these folders whenever it runs.
 pub(super) const BYTECODE: &str = "__pycache__";
+
+/// Where npm installs a project's packages.
+pub(super) const NODE_MODULES: &str = "node_modules";
 
 /// Where pip, Poetry and Playwright have their caches. The other tools use `.cache` on every system.
 const SYSTEM_CACHE: &str = if cfg!(target_os = "macos") { "Library/Caches" } else { CACHE };
@@ -26,10 +32,11 @@ const DOWNLOADS: [(&str, &str); 6] = [
     (".ollama", "models"),
 ];
 
-/// The installed tools in a home. Cargo, conda, Ollama and uv keep credentials beside theirs, so only parts are listed.
+/// The installed tools in a home. Of those that keep credentials beside their files, only parts are listed.
 const TOOLS: &str = ".asdf .bun .cache/go-build .cargo/.package-cache .cargo/bin .cargo/config.toml .cargo/env \
-    .conda/environments.txt .deno .local/bin .local/lib .local/share/mise .local/share/pipx .local/share/pnpm \
-    .local/share/virtualenvs .npm .nvm .pyenv .rustup .virtualenvs .volta Library/Python go/bin go/pkg";
+    .conda/environments.txt .deno .docker/cli-plugins .local/bin .local/lib .local/share/mise .local/share/pipx \
+    .local/share/pnpm .local/share/virtualenvs .npm .nvm .pyenv .rustup .virtualenvs .volta Library/Python go/bin \
+    go/pkg";
 
 /// macOS asks the user for permission when a program looks into these folders of the home.
 const GUARDED_BY_SYSTEM: &[&str] = if cfg!(target_os = "macos") {
@@ -56,7 +63,7 @@ pub(super) fn users_home() -> Option<PathBuf> {
 }
 
 /// The Git repository around a folder, or else the folder. A repository of the user's whole home does not count.
-pub(super) fn project_around(folder: &Path) -> &Path {
+pub fn project_around(folder: &Path) -> &Path {
     let home = users_home();
     let mut above = folder.ancestors().take_while(|path| Some(*path) != home.as_deref());
     above.find(|path| path.join(".git").exists()).unwrap_or(folder)
@@ -74,8 +81,11 @@ pub(super) fn is_guarded_by_system(real: &Path) -> bool {
 
 /// Whether a folder is an environment of Python or Node.js.
 pub(super) fn is_environment(folder: &Path) -> bool {
-    folder.ends_with("node_modules")
-        || ["pyvenv.cfg", "conda-meta"].iter().any(|mark| folder.join(mark).exists())
+    folder.ends_with(NODE_MODULES) || is_python_environment(folder)
+}
+
+pub(super) fn is_python_environment(folder: &Path) -> bool {
+    ["pyvenv.cfg", "conda-meta"].iter().any(|mark| folder.join(mark).exists())
 }
 
 /// Whether a folder is an environment, or declares itself a cache, as Cargo's `target` does.
@@ -83,4 +93,24 @@ pub(super) fn is_installed(folder: &Path) -> bool {
     // Cargo leaves no tag in a folder that existed already.
     is_environment(folder)
         || ["CACHEDIR.TAG", ".rustc_info.json"].iter().any(|mark| folder.join(mark).exists())
+}
+
+/// The `node_modules` of a folder whose entries npm replaces: that folder itself, a scope in it, or its `.bin`.
+pub(super) fn node_modules_of(folder: &Path) -> Option<&Path> {
+    let name = folder.file_name()?.as_encoded_bytes();
+    let is_inner = name.starts_with(b"@") || name == b".bin";
+    let top = if is_inner { folder.parent()? } else { folder };
+    top.ends_with(NODE_MODULES).then_some(top)
+}
+
+/// Whether merely reading a database of SQLite creates this file beside it. Such a file holds no data.
+pub(super) fn is_left_by_reader(file: &Path) -> bool {
+    let is_beside_database = |suffix: &[u8]| {
+        let database = file.as_os_str().as_bytes().strip_suffix(suffix);
+        database.is_some_and(|database| Path::new(OsStr::from_bytes(database)).is_file())
+    };
+    let length = || file.metadata().ok().filter(Metadata::is_file).map(|about| about.len());
+
+    (is_beside_database(b"-shm") && length().is_some())
+        || (is_beside_database(b"-wal") && length() == Some(0))
 }

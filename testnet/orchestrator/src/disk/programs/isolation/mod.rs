@@ -8,10 +8,11 @@
 //! [`saved_work`] outlives it.
 //!
 //! A program can still reach the originals by their absolute paths. So tests and the drill report [`changes`] of the
-//! original project.
+//! original project. Its Python environments are linked, and [`editable`] repairs them when the network stops.
 
 mod changes;
 pub mod common_home;
+pub(crate) mod editable;
 pub(super) mod file_kinds;
 mod git;
 mod plan;
@@ -30,6 +31,7 @@ use crate::{
         storage::folders::set_aside,
     },
 };
+pub use file_kinds::project_around;
 use settings::{Settings, is_in_test, read_json, test_names_home};
 pub(crate) use share::Request;
 use share::Share;
@@ -83,6 +85,7 @@ pub(crate) fn resume(record: &NetworkRecord, request: Request<'_>) -> Result<(),
         return Err(ApiError::invalid(sentence, &format!("Stop it first: taonet down --keep {}", record.id)));
     }
     common_home::unlink(&dir, &settings.share).map_err(unwritable)?;
+    git::remove_user_settings(&dir).map_err(unwritable)?;
     settings.share = share;
     settings.write(&dir).map_err(unwritable)
 }
@@ -138,12 +141,16 @@ fn prepare_locked(record: &NetworkRecord, dir: &IsolationDir, settings: Settings
 
     let programs = Vec::from_iter(record.programs());
     workdir::refresh(record, &programs, &share)?;
+    if let Some(first) = programs.first().filter(|_| share.home.is_none()) {
+        git::give_user_settings(dir, first.workdir)
+            .map_err(|error| system_failure("failed to give the programs your settings for Git", &error))?;
+    }
 
     if settings.is_test {
         let workdirs = programs.iter().map(|program| program.workdir);
         let copied = BTreeSet::from_iter(workdirs.filter(|workdir| !share.covers_workdir(workdir)));
         // The working folders come first, so that a large repository cannot use up their share of the watch.
-        let projects = copied.iter().copied().map(file_kinds::project_around).collect();
+        let projects = copied.iter().copied().map(project_around).collect();
         changes::watch(dir, &copied).and_then(|()| changes::watch(dir, &projects)).map_err(unwritable)?;
     }
     Ok(())

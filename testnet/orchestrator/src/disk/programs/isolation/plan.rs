@@ -8,9 +8,12 @@
 //!    folders that a command names.
 //! 3. If that exceeds the [`size_limit`], Git reads its history from the original. If it still does, the copy is
 //!    refused.
+//! 4. `node_modules` is a real folder with a link for each package, because `npm ci` would empty it through a link.
 
 use super::{
-    file_kinds::{BYTECODE, is_installed, project_around, users_home, users_wallets},
+    file_kinds::{
+        BYTECODE, is_installed, is_left_by_reader, node_modules_of, project_around, users_home, users_wallets,
+    },
     git,
     share::Share,
     size_limit::{self, MAX_SEARCHED, Size},
@@ -143,7 +146,7 @@ impl Plan {
             && let Some(path) = waiting.pop()
         {
             let is_workdir = workdirs.contains(path.as_path());
-            let is_left_out = is_private(&path) && !is_workdir;
+            let is_left_out = (is_private(&path) && !is_workdir) || is_left_by_reader(&path);
             if plan.entries.contains_key(&path) || path.ends_with(BYTECODE) || is_left_out {
                 continue;
             }
@@ -152,7 +155,16 @@ impl Plan {
             let Ok(real) = path.canonicalize() else { continue };
             let Some(stamp) = Stamp::of(&path) else { continue };
 
+            let packages = path.parent().and_then(node_modules_of).filter(|_| !is_workdir);
             let entry = match stamp {
+                // The commands in `.bin` must run the copy's packages, which a program may have replaced.
+                Stamp::Link(_) if let Some(packages) = packages => {
+                    Stamp::Link(Name(if real.starts_with(packages) {
+                        relative_target(&path, &real)
+                    } else {
+                        real
+                    }))
+                }
                 _ if real != path => {
                     waiting.push(real.clone());
                     // Git would take another spelling of the same target for a change.
@@ -170,7 +182,11 @@ impl Plan {
                         .extend(path.ends_with("objects").then(|| (path.join(git::ALTERNATES), original)));
                     Stamp::Folder
                 }
-                Stamp::Folder if is_workdir || !is_installed(&path) => {
+                Stamp::Folder
+                    if is_workdir
+                        || node_modules_of(&path).is_some()
+                        || !(packages.is_some() || is_installed(&path)) =>
+                {
                     let is_home = Some(&path) == home.as_ref();
                     waiting.extend(
                         contents(&path).filter(|entry| !is_home || is_needed_from_home(entry, programs)),

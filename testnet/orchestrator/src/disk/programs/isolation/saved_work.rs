@@ -4,7 +4,7 @@
 //! move to the folder of saved files. Caches and installed packages do not count.
 
 use super::{
-    file_kinds::{BYTECODE, is_installed, tools},
+    file_kinds::{BYTECODE, NODE_MODULES, is_installed, tools},
     git, listed,
     settings::{Settings, read_json},
     stamp::{Manifest, Stamp},
@@ -156,6 +156,7 @@ fn saved_in_copy(root: &Path, manifest: &Manifest) -> Vec<PathBuf> {
     files_below(root, |path| {
         let original = Path::new("/").join(path.strip_prefix(root).unwrap_or(path));
         match manifest.get(original.as_path()) {
+            _ if path.ends_with(NODE_MODULES) => true,
             // Even `git status` rewrites the index.
             _ if path.ends_with("index") && git::is_own_file(&original) => true,
             Some(copied) => {

@@ -131,3 +131,15 @@ fn a_stored_network_keeps_its_files_and_links() {
     assert_eq!([user.read("lab/m/workdir/scores"), user.read("lab/m/home/scores")], ["1its"; 2]);
     assert_eq!(user.read("lab/m/home/.cache/mine/state"), "real");
 }
+
+#[test]
+fn reading_a_database_is_no_edit() {
+    let user = User::new();
+    user.shell("subnet", "printf old | tee a.db; printf mine > no-database-shm");
+    user.run(&format!("{UP} lab"));
+    user.shell(user.stored(COPY), "printf its | tee a.db-wal a.db-shm");
+
+    user.shell("subnet", "touch a.db-wal; printf index > a.db-shm");
+    assert!(set_aside(&user.run("restart m")).is_empty());
+    assert_eq!(user.shell(user.stored(COPY), "cat a.db a.db-wal a.db-shm no-database-shm"), "olditsitsmine");
+}

@@ -1,6 +1,6 @@
 //! Git works in the copy, and changes no real repository.
 
-use super::{MINER, UP, User, set_aside, succeed};
+use super::{MINER, RESUME, UP, User, set_aside, succeed};
 use crate::support::home::said;
 
 /// Moves the project into the repository `origin`, whose clone `main` has a further commit.
@@ -20,6 +20,7 @@ export GIT_AUTHOR_NAME=m GIT_AUTHOR_EMAIL=m@example.org GIT_COMMITTER_NAME=m GIT
 git fetch -q origin main; git reset -q --hard FETCH_HEAD
 echo its >> version; git commit -qam its
 git push -f origin HEAD:main || true
+git push -f \"$(git remote get-url origin)\" HEAD:other || true
 git worktree repair || true; git worktree prune; git gc -q
 git log --format=%s > seen
 ";
@@ -89,9 +90,9 @@ fn with_borrowed_objects_or_a_history_that_is_too_large() {
 fn no_search_finds_the_repository_around_the_network_or_behind_a_link() {
     let user = User::new();
     let searches =
-        "for folder in . ~ node_modules; do git -C $folder rev-parse --show-toplevel; done > found";
+        "for folder in . ~ node_modules/package; do git -C $folder rev-parse --show-toplevel; done > found";
     user.write("miner.sh", &format!("{searches}{MINER}"));
-    user.shell("subnet", "git init -q; mkdir node_modules");
+    user.shell("subnet", "git init -q; mkdir -p node_modules/package");
     user.shell(user.stored(""), "git init -q");
 
     user.run(&format!("{UP} lab"));
@@ -109,4 +110,37 @@ fn the_users_commit_reaches_the_copy_without_a_note() {
     user.shell("subnet", "echo 2 > version; git commit -qam newer");
     assert!(set_aside(&user.run("restart m")).is_empty());
     assert_eq!(user.read("lab/m/workdir/seen"), "newer\n");
+}
+
+#[test]
+fn no_setting_of_the_repository_lets_a_push_through() {
+    let settings = r#"cd main; git config "url.$PWD/../origin.pushInsteadOf" "$(git remote get-url origin)""#;
+    updates_only_its_copy(settings, "main");
+}
+
+#[test]
+fn git_has_the_users_identity_and_filter_but_no_credentials() {
+    let user = User::new();
+    user.write("miner.sh", &format!("git config --global --list > seen{MINER}"));
+    user.write_in_home("work", "[user]\nemail = work@example.org");
+    user.shell(
+        "",
+        r#"git config --global user.name 'Ann "A" \ #1'; git config --global include.path work
+        git config --global filter.lfs.clean 'git-lfs clean -- %f'; git config --global safe.directory /srv
+        git config --global user.password secret; git config --global http.extraHeader secret"#,
+    );
+
+    user.run(&format!("{UP} lab"));
+    let seen = user.read("lab/m/workdir/seen");
+    let expected = [
+        r#"user.name=Ann "A" \ #1"#,
+        "user.email=work@example.org",
+        "filter.lfs.clean=git-lfs clean -- %f",
+        "safe.directory=/srv",
+    ];
+    assert_eq!(Vec::from_iter(seen.lines()), expected);
+
+    user.run("down --keep lab");
+    user.run(&format!("{RESUME} --share ~/.gitconfig"));
+    assert!(user.read("lab/m/workdir/seen").contains("secret"));
 }
