@@ -24,6 +24,7 @@ mod past;
 mod profit_and_loss;
 mod programs;
 mod reads;
+mod replaced_weights;
 mod replay_starts;
 mod report;
 mod sim;

@@ -151,7 +151,8 @@ impl Node {
                 automatic.filter_map(|neuron| Some((neuron.netuid, neuron.account().ok()?))).collect();
 
             let state = client.state_after(height);
-            let facts = Facts { state: &state, height, events, working, automatic, refusals };
+            let facts =
+                Facts { state: &state, height, events, working, automatic, refusals, replaced: Vec::new() };
             let found = check.run(&facts, names);
             state.finish().map(|()| encode(found))
         })

@@ -24,6 +24,7 @@ use super::{
     of_harness,
     profit_and_loss::Results,
     reads::{self, Chain, Metagraph, OfState, Snapshot},
+    replaced_weights::ReplacedWeights,
     replay_starts::ReplayStarts,
     report, uncounted,
     weight_facts::Facts,
@@ -221,6 +222,7 @@ struct World {
     votes: Vec<(String, Hash)>,
     /// The hotkeys whose refused weights are no error.
     may_lose_weights: BTreeSet<AccountId>,
+    replaced_weights: ReplacedWeights,
     /// What Python has done, each entry with the height at which it did so.
     journal: Vec<(u64, Arc<JournalEntry>)>,
     replay_starts: ReplayStarts,
@@ -321,6 +323,7 @@ impl Simulation {
             must_serve: false,
             votes: Vec::new(),
             may_lose_weights: BTreeSet::new(),
+            replaced_weights: ReplacedWeights::new(first.setup()),
             journal: Vec::new(),
             replay_starts: ReplayStarts::new(&first),
             events: Vec::new(),
@@ -550,16 +553,12 @@ impl Simulation {
 
     /// Finds the weights that do not count.
     pub(super) fn uncounted(&self, check: &uncounted::Check) -> Answer {
-        let World { sim, functions, .. } = &self.now;
+        let World { sim, functions, replaced_weights, .. } = &self.now;
         let height = sim.height();
 
         let mut automatic =
             Vec::from_iter(functions.validators().map(|member| (member.netuid, member.key.account())));
-        for (netuid, subnet) in sim.setup().numbered() {
-            let built_in = subnet.validators.iter().filter(|validator| validator.command.is_none());
-            let hotkeys = built_in.filter_map(|validator| keys::account(&validator.name, KeyName::Hot));
-            automatic.extend(hotkeys.map(|hotkey| (netuid, hotkey)));
-        }
+        automatic.extend(replaced_weights.built_in());
 
         let facts = Facts {
             state: sim.state(),
@@ -568,6 +567,7 @@ impl Simulation {
             working: functions.working(height).map(|member| (member.netuid, member.key.account())).collect(),
             automatic,
             refusals: Vec::new(),
+            replaced: replaced_weights.since(check.after),
         };
         Ok(encode(check.run(&facts, &self.names)))
     }
@@ -658,6 +658,7 @@ impl World {
     /// Adds a transaction to the mempool, and notes it in the journal.
     fn send(&mut self, key: Keypair, call: Call) -> Result<Hash, ApiError> {
         let id = self.sim.send_as(&key, call.clone()).map_err(of_harness)?;
+        self.replaced_weights.note_sent(key.account(), id);
         self.journal.push((self.sim.height(), Arc::new(JournalEntry::Send(key, call))));
         Ok(id)
     }
@@ -750,6 +751,7 @@ impl World {
         }
         if let Some(block) = self.sim.last_block() {
             self.results.add_transactions(block);
+            self.replaced_weights.after_block(height, block);
         }
 
         for (coldkey, call) in sales {

@@ -7,7 +7,8 @@
 //!    events. A warp never fails, because validators cannot act during it.
 //! 2. A validator that commits on its own is excused if a change has overtaken its commits ([`dropped_commits`]).
 //! 3. At the end of a test, a validator that lets its hash commits expire has lost its weights too (`unrevealed.rs`).
-//! 4. Everything else is a warning, and is judged by the latest state.
+//! 4. So are the test's own weights if a built-in validator replaces them before an epoch (`replaced_weights.rs`).
+//! 5. Everything else is a warning, and is judged by the latest state.
 
 use super::{answers::neuron_name, unrevealed::Unrevealed, weight_facts::Facts};
 use crate::cli::input::names::Names;
@@ -129,6 +130,15 @@ impl Voter {
         self.loss(&error.name, &sentence)
     }
 
+    fn replaced(&self) -> Finding {
+        let sentence = format!(
+            "the built-in validator {} has replaced the test's weights before an epoch could use them. To set its \
+             weights yourself, give it `command = false`.",
+            self.name
+        );
+        self.loss("replaced", &sentence)
+    }
+
     fn loss(&self, cause: &str, sentence: &str) -> Finding {
         let severity = Severity::Lost { name: self.name.clone(), hotkey: self.hotkey };
         Finding { severity, ..self.warning(cause, sentence) }
@@ -171,6 +181,9 @@ impl Check {
                 findings.push(Voter::new(hotkey, *netuid, names).lost("were refused", error));
             }
         }
+
+        findings
+            .extend(facts.replaced.iter().map(|row| Voter::new(&row.hotkey, row.netuid, names).replaced()));
 
         // Weights matter only in an epoch. At the end, the last one may have run before the test's weights.
         if self.occasion != Occasion::End {

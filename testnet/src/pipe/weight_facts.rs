@@ -1,5 +1,6 @@
 //! What the check of weights in `uncounted.rs` needs to know of a node or a simulated network.
 
+use super::replaced_weights::Row;
 use taonet_api::ApiError;
 use taonet_chain::{AccountId, Event, state::StateRead};
 
@@ -15,4 +16,6 @@ pub(super) struct Facts<'a> {
     pub(super) automatic: Vec<(u16, AccountId)>,
     /// The programs whose latest weights were refused when sent. The refusal of a function's weights is raised instead.
     pub(super) refusals: Vec<((u16, AccountId), ApiError)>,
+    /// The test's weights that a built-in validator has replaced in the checked blocks. Only a simulated network knows.
+    pub(super) replaced: Vec<Row>,
 }

@@ -492,3 +492,35 @@ def test_a_long_warp_reports_its_progress(taonet, monkeypatch):
     monkeypatch.setattr(_awaited, "SPEAKERS", [interrupt])
     with pytest.raises(InterruptedError, match=r"the network has reached block \d"):
         net.blocks(1_000_000, wait=False)
+
+
+def built_in(params):
+    subnet = {"name": "s", "tempo": 12, "params": {"weights_set_rate_limit": 0} | params}
+    neurons = {"validators": [{"name": "ann", "stake": 5000}], "miners": [{"name": "good"}, {"name": "pal"}]}
+    return {"subnet": [subnet | neurons]}
+
+
+@pytest.mark.parametrize("params", [{}, HIDDEN])
+@pytest.mark.parametrize("wait", [True, False])
+def test_a_built_in_validator_must_not_replace_the_weights_of_the_test(params, wait):
+    with Sim(built_in(params)) as sim:
+        sim.epochs(1)
+        sim.set_weights("ann", {"good": 90, "pal": 10})
+        with pytest.raises(TaonetError, match="ann has replaced the test's weights.*`command = false`"):
+            sim.epochs(1, wait=wait)
+
+
+@pytest.mark.parametrize("params", [{}, HIDDEN])
+def test_a_built_in_validator_may_replace_weights_that_an_epoch_has_used(params):
+    with Sim(built_in(params)) as sim:
+        sim.epochs(1)
+        sim.kill("ann")
+        sim.set_weights("ann", {"good": 90, "pal": 10})
+        sim.epochs(1)
+        sim.restart("ann")
+        sim.epochs(3)
+        assert any(row.name == "good" and row.incentive == pytest.approx(0.9, abs=0.01) for row in sim.history())
+
+        sim.may_lose_weights("ann")
+        sim.set_weights("ann", {"good": 1})
+        sim.epochs(1)
