@@ -16,6 +16,7 @@ use std::{
     process::Command,
 };
 use taonet_api::ApiError;
+use taonet_orchestrator::disk::isolation::project_around;
 use toml::Value;
 
 /// The files of a subnet in Rust. [`skeleton`] fills in `{{…}}` and replaces the name `my-subnet`.
@@ -65,11 +66,10 @@ const SDK_FILES: [(&str, &str); 11] = [
     ("test_programs.py", include_str!("../templates/sdk/test_programs.py")),
 ];
 
-/// The files for a subnet that exists already. Its repository is likely to have a `ci.yml` of its own.
-const EXISTING_FILES: [(&str, &str); 3] = [
+/// The files for a subnet that exists already, apart from [`existing_workflow`].
+const EXISTING_FILES: [(&str, &str); 2] = [
     ("subnet.toml", include_str!("../templates/existing/subnet.toml")),
     ("test_subnet.py", include_str!("../templates/existing/test_subnet.py")),
-    (".github/workflows/taonet.yml", include_str!("../templates/existing/ci.yml")),
 ];
 
 /// Names that the new crate cannot have: the keywords of Rust, and the names of crates that the skeleton uses.
@@ -194,7 +194,7 @@ fn is_checkout(folder: &Path) -> bool {
 }
 
 /// The path of a file in the new folder, and its contents.
-pub(crate) type File = (&'static str, String);
+pub(crate) type File = (String, String);
 
 /// Returns all files of a new Rust subnet called `name`.
 pub(crate) fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
@@ -205,17 +205,17 @@ pub(crate) fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
             .replace("my-subnet", &name.0)
             .replace("my_subnet", &name.0.replace('-', "_"))
     };
-    FILES.map(|(path, text)| (path, fill(text))).into()
+    FILES.map(|(path, text)| (path.to_owned(), fill(text))).into()
 }
 
 /// Returns all files of a new Python subnet called `name`.
 pub(crate) fn python_skeleton(name: &Name) -> Vec<File> {
-    PYTHON_FILES.map(|(path, text)| (path, text.replace("my-subnet", &name.0))).into()
+    PYTHON_FILES.map(|(path, text)| (path.to_owned(), text.replace("my-subnet", &name.0))).into()
 }
 
 /// Returns all files of a new subnet for the official SDK, called `name`.
 pub(crate) fn sdk_skeleton(name: &Name) -> Vec<File> {
-    SDK_FILES.map(|(path, text)| (path, text.replace("my-subnet", &name.0))).into()
+    SDK_FILES.map(|(path, text)| (path.to_owned(), text.replace("my-subnet", &name.0))).into()
 }
 
 /// Runs Cargo to remove unused packages from the copied lock file, so that `--locked` works. Returns `false` if Cargo
@@ -230,7 +230,7 @@ pub(crate) fn prune_locks(folder: &Path) -> bool {
 ///
 /// # Errors
 /// Fails if the folder is not empty or cannot be written.
-pub(crate) fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiError> {
+pub(crate) fn write(folder: &Path, files: Vec<File>) -> Result<Vec<String>, ApiError> {
     let failed = |error| unwritable(folder, &error);
     fs::create_dir_all(folder).map_err(failed)?;
     if fs::read_dir(folder).map_err(failed)?.next().is_some() {
@@ -244,7 +244,7 @@ pub(crate) fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>
 ///
 /// # Errors
 /// Fails without a change if the folder does not exist, has one of those files, or cannot be written.
-pub(crate) fn add_to_existing(folder: &Path) -> Result<Vec<&'static str>, ApiError> {
+pub(crate) fn add_to_existing(folder: &Path) -> Result<Vec<String>, ApiError> {
     if !folder.is_dir() {
         let sentence = format!("{} is not a folder", folder.display());
         return Err(ApiError::not_found(
@@ -253,8 +253,11 @@ pub(crate) fn add_to_existing(folder: &Path) -> Result<Vec<&'static str>, ApiErr
         ));
     }
 
+    let mut files = Vec::from(EXISTING_FILES.map(|(path, text)| (path.to_owned(), text.to_owned())));
+    files.push(existing_workflow(folder));
+
     // A link counts even if it leads nowhere.
-    let paths = EXISTING_FILES.iter().map(|(path, _)| *path);
+    let paths = files.iter().map(|(path, _)| path.as_str());
     let taken = Vec::from_iter(paths.filter(|path| folder.join(path).symlink_metadata().is_ok()));
     if !taken.is_empty() {
         let sentence = format!("the folder already has {}; nothing was written", taken.join(" and "));
@@ -262,18 +265,38 @@ pub(crate) fn add_to_existing(folder: &Path) -> Result<Vec<&'static str>, ApiErr
         return Err(ApiError::invalid(sentence, remedy));
     }
 
-    create_all(folder, EXISTING_FILES.map(|(path, text)| (path, text.to_owned())).into())
+    create_all(folder, files)
+}
+
+/// The workflow for an existing subnet, whose repository is likely to have a `ci.yml` of its own. GitHub looks for
+/// workflows only at the root, so a subnet in a subfolder gets one there, which is named after that subfolder.
+fn existing_workflow(folder: &Path) -> File {
+    let text = include_str!("../templates/existing/ci.yml");
+    let real = folder.canonicalize().unwrap_or_default();
+    let subfolder = real.strip_prefix(project_around(&real)).unwrap_or(Path::new(""));
+    if subfolder.as_os_str().is_empty() {
+        return (".github/workflows/taonet.yml".to_owned(), text.to_owned());
+    }
+
+    let to_root = "../".repeat(subfolder.components().count());
+    let subfolder = subfolder.to_string_lossy();
+    let name = subfolder.replace(|letter: char| !letter.is_alphanumeric(), "-");
+    // A string of JSON is one of YAML too.
+    let defaults =
+        format!("    defaults:\n      run:\n        working-directory: {}\n", serde_json::json!(subfolder));
+    let text = text.replacen("    steps:\n", &format!("{defaults}    steps:\n"), 1);
+    (format!("{to_root}.github/workflows/taonet-{name}.yml"), text)
 }
 
 /// Creates all of these files or none, and returns their paths.
-fn create_all(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiError> {
+fn create_all(folder: &Path, files: Vec<File>) -> Result<Vec<String>, ApiError> {
     let mut created = Vec::new();
     for (name, text) in files {
-        let path = folder.join(name);
+        let path = folder.join(&name);
         let mut create = || {
             fs::create_dir_all(path.parent().unwrap_or(folder))?;
             let mut file = fs::File::create_new(&path)?;
-            created.push(name);
+            created.push(name.clone());
             file.write_all(text.as_bytes())
         };
 
@@ -292,7 +315,7 @@ fn unwritable(path: &Path, error: &io::Error) -> ApiError {
 }
 
 /// Removes these files, and their folders if they are empty then.
-fn remove(folder: &Path, paths: &[&str]) {
+fn remove(folder: &Path, paths: &[String]) {
     for path in paths {
         let _ = fs::remove_file(folder.join(path));
         for parent in Path::new(path).ancestors().skip(1).filter(|parent| *parent != Path::new("")) {

@@ -57,3 +57,23 @@ fn a_misspelled_folder_is_not_created() {
     assert!(String::from_utf8_lossy(&told.stdout).contains("nowhere is not a folder"), "{told:?}");
     assert!(!top.path().join("nowhere").exists());
 }
+
+#[test]
+fn a_subnet_in_a_subfolder_gets_its_workflow_at_the_root() {
+    let repository = TempDir::new().expect("a folder");
+    fs::create_dir(repository.path().join(".git")).expect("a folder");
+
+    for (subfolder, name) in [("subnets/a", "taonet-subnets-a.yml"), ("b", "taonet-b.yml")] {
+        let folder = repository.path().join(subfolder);
+        fs::create_dir_all(&folder).expect("a folder");
+        assert!(init(&folder, &[]).status.success());
+
+        assert!(folder.join("subnet.toml").exists() && !folder.join(".github").exists());
+        let workflow =
+            fs::read_to_string(repository.path().join(".github/workflows").join(name)).expect(name);
+        assert!(
+            workflow.contains(&format!("working-directory: \"{subfolder}\"\n    steps:\n")),
+            "{workflow}"
+        );
+    }
+}
