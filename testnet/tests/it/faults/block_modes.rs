@@ -211,3 +211,18 @@ fn exhaustive_a_command_reports_both_that_its_work_failed_and_that_the_mode_did_
         assert!(talk.contains("taonet dev blocks instant"), "{line}: {talk}");
     }
 }
+
+#[test]
+fn a_mode_that_is_chosen_while_another_command_mines_stays() {
+    let home = Home::new();
+    home.up(&["--name", "a", "--bare", "--blocks", "instant"]);
+    let first = home.height();
+
+    let mut mining = spawn(&home, "dev mine 1000000 --with-neurons");
+    until("it mines", || home.height() > first);
+    run(&home, "dev blocks manual");
+    interrupt(&mining);
+    mining.wait().expect("it ends");
+
+    assert_eq!(modes(&home), ["manual"]);
+}

@@ -18,7 +18,7 @@
 use super::time::TimeControl;
 use crate::{
     base::{NetworkDir, unwritable},
-    disk::{Held, NetworkRecord, mode_name},
+    disk::{Held, NetworkRecord, chosen_mode, mode_name},
     observe::{Node, in_time},
 };
 use std::future::pending;
@@ -93,7 +93,10 @@ impl TimeControl {
         let _holding = Held::write(self.dir(), mode)?;
 
         let done = work().await;
-        match (done, self.release(mode).await) {
+        // The note is gone if `taonet dev blocks` has chosen another mode meanwhile.
+        let is_overruled = || matches!(then, Then::Restore) && Held::read(self.dir()).is_none();
+        let latest = || chosen_mode(self.dir()).filter(|_| is_overruled()).unwrap_or(mode);
+        match (done, self.release_with(latest).await) {
             (done, Ok(())) => done,
             (Ok(_), Err(still_paused)) => Err(still_paused),
             (Err(failed), Err(still_paused)) => {
@@ -165,11 +168,17 @@ impl TimeControl {
     /// Ends a hold: restores a production mode on all nodes that can be reached. If another command holds the network,
     /// that command does it at its end. A restricted network has no mode to restore, because it ends a hold itself.
     async fn release(&self, before: Production) -> Result<(), ApiError> {
+        self.release_with(|| before).await
+    }
+
+    /// Like [`TimeControl::release`], but decides on the mode only when it has the turn.
+    async fn release_with(&self, mode: impl FnOnce() -> Production) -> Result<(), ApiError> {
         if Held::by_another(self.dir()) {
             return Ok(());
         }
 
         let _turn = self.turn("changing the block production mode").await?;
+        let before = mode();
         self.prepare_mode(before).await?;
 
         // Try every node, and collect the reasons of those that fail.
