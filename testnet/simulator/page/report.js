@@ -112,4 +112,5 @@ if (recording.marks.length) addPanel('events', $('#side'));
 $('#panels section')?.classList.add('first');
 const starts = [...subnets.map(({ price }) => price[0]?.[0] ?? 0), ...recording.marks.map(mark => mark.block)];
 const firstBlock = subnets.length ? smallest(starts) : 0;
-choose({ netuid: forked ?? state.netuid, cursor: report.height, range: [firstBlock, report.height] });
+const firstShown = recording.subnets[forked ?? state.netuid] ?? subnets[0] ?? state;
+choose({ netuid: firstShown.netuid, cursor: report.height, range: [firstBlock, report.height] });

@@ -66,6 +66,23 @@ describe('a report', () => {
     await shows('#checks .held', '✔ Held');
   });
 
+  it('opens on its only subnet, whatever its netuid is', async () => {
+    fs.writeFileSync(`${home}/far.toml`, `schema = 1
+      name = "far"
+      time.until.blocks = 25
+      assert = [{ expr = "height() == 25" }]
+      [[subnet]]
+      name = "s"
+      netuid = 92
+      tempo = 10
+      validators = [{ name = "judge", stake = 1000 }]
+      miners = [{ name = "one" }]`);
+    run('far.toml --report far');
+    await page.goto(`file://${home}/far/far/report.html`);
+    await shows('#moment', 'Epoch');
+    assert.equal(await page.inputValue('#subnet'), '92');
+  });
+
   it('stays in the index with its latest result, until its folder is gone', async () => {
     const write = (name, expr) => fs.writeFileSync(`${home}/${name}.toml`, `schema = 1
       name = "${name}"
