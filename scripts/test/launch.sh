@@ -15,5 +15,16 @@ if ! command -v initdb >/dev/null; then
     [ -n "$(debians_postgres)" ] || apt_install postgresql
     PATH=$PATH:$(dirname "$(debians_postgres)")
 fi
+
+# Docker's client and its plugin for Compose. The tests need no engine.
+tools="docker-cli=29.5.2 docker-compose=5.5.1"
+install_compose() {
+    command -v micromamba >/dev/null || die "micromamba is missing" "install it, and run this again"
+    # shellcheck disable=SC2086 # a list of packages
+    micromamba create -y -q -p "$caches/compose/env" -c conda-forge $tools >&2
+}
+once "$caches/compose" "$tools" install_compose
+export COMPOSE_TOOLS="$caches/compose/env/bin"
+
 cd testnet/tests/launch
 pytest -q -p no:cacheprovider --tb=short "$@"

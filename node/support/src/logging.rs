@@ -125,11 +125,15 @@ pub fn init_logging(filter: &str, format: LogFormat) {
 pub fn keep_short() {
     let Some(log) = env::var_os(LOG_FILE_VARIABLE).map(PathBuf::from) else { return };
     thread::spawn(move || {
+        // The cause of a failure, such as a full disk, may pass. It is reported only once in a row.
+        let mut has_failed = false;
         loop {
             thread::sleep(CHECK_INTERVAL);
-            if let Err(error) = log_file::rotate(&log, MAX_LOG_BYTES) {
-                return eprintln!("failed to rotate the log {}: {error}", log.display());
+            let rotated = log_file::rotate(&log, MAX_LOG_BYTES);
+            if !has_failed && let Err(error) = &rotated {
+                print_note(&format!("failed to rotate the log {}: {error}", log.display()));
             }
+            has_failed = rotated.is_err();
         }
     });
 }

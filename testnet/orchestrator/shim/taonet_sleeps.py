@@ -5,7 +5,7 @@ Rules:
 2. `time.sleep` and `asyncio.sleep` end after the limit.
 3. A wait for an `Event` may be a sleep, or the timeout for an answer, and its length does not tell which. It is a sleep
    if nobody could set the event, or if earlier waits for the event have all run out. To find that out, the first wait
-   is given up to `FIRST_WAIT` seconds.
+   is given up to `FIRST_WAIT` seconds. Meanwhile its line of code is noted, for taonet's progress line.
 4. No clock changes, because signed requests carry the time, and timeouts follow it.
 5. The longest sleep that was shortened is noted in the neuron's folder, for the report of the drill.
 
@@ -24,7 +24,8 @@ import math
 import os
 import sys
 import threading
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from functools import wraps
 from types import FrameType
 from typing import TYPE_CHECKING, Any
@@ -61,6 +62,38 @@ def is_own(frame: FrameType) -> bool:
     return name.split(".")[0] in {one.split(".")[0] for one in started}
 
 
+def place_of(frame: FrameType) -> str:
+    return f"{os.path.basename(frame.f_code.co_filename)}:{frame.f_lineno}"
+
+
+class FirstWaits:
+    """Keeps the place of the oldest first wait that is under way in a file (rule 3), which `failure.rs` reads."""
+
+    def __init__(self, folder: str) -> None:
+        self.file = os.path.join(folder, "first-wait")
+        self.places: list[str] = []
+
+    @contextmanager
+    def at(self, place: str) -> Iterator[None]:
+        self.places.append(place)
+        self.save()
+        try:
+            yield
+        finally:
+            self.places.remove(place)
+            self.save()
+
+    def save(self) -> None:
+        # The neuron's folder may have been removed.
+        with suppress(OSError):
+            if oldest := self.places[:1]:
+                with open(f"{self.file}.{os.getpid()}.{threading.get_ident()}", "w", encoding="utf-8") as file:
+                    file.write(oldest[0])
+                os.replace(file.name, self.file)
+            else:
+                os.remove(self.file)
+
+
 class SleepHistory:
     """The lengths that one line of the program has asked for."""
 
@@ -84,7 +117,7 @@ class LongestSleep:
         self.note: dict[str, Any] = {"seconds": 0}
 
     def add(self, seconds: float, caller: FrameType) -> None:
-        place = f"{os.path.basename(caller.f_code.co_filename)}:{caller.f_lineno}"
+        place = place_of(caller)
         if history := self.lines.get(place):
             history.add(seconds)
         else:
@@ -114,6 +147,7 @@ class LongestSleep:
 class Sleeps:
     def __init__(self, limit: float, file: str | None, folder: str) -> None:
         self.longest = LongestSleep(folder)
+        self.first_waits = FirstWaits(folder)
 
         #: The longest sleep in seconds.
         self.limit = limit
@@ -124,18 +158,22 @@ class Sleeps:
         #: For each event that was waited for, whether it has ever ended a wait.
         self.answered: WeakKeyDictionary[Any, bool] = WeakKeyDictionary()
 
-    def shortened(self, seconds: Any, caller: FrameType, least: float = 0) -> Any:
-        """How long to sleep in place of `seconds`. `least` raises the limit for this call."""
-        limit = max(self.limit, least)
+    def exceeds(self, limit: float, seconds: Any, caller: FrameType) -> bool:
+        """Whether this limit applies to a sleep, and would shorten it."""
         try:
             # An endless sleep is meant to park a thread or a task.
             is_long = limit < seconds < math.inf
         except TypeError:
             # It is `None` for no timeout, or a wrong argument that the real function will report.
-            return seconds
+            return False
 
         is_lifted = is_long and self.file and not os.path.exists(self.file)
-        if not is_long or is_lifted or not is_own(caller):
+        return bool(is_long) and not is_lifted and is_own(caller)
+
+    def shortened(self, seconds: Any, caller: FrameType, least: float = 0) -> Any:
+        """How long to sleep in place of `seconds`. `least` raises the limit for this call."""
+        limit = max(self.limit, least)
+        if not self.exceeds(limit, seconds, caller):
             return seconds
 
         self.longest.add(float(seconds), caller)
@@ -147,6 +185,12 @@ class Sleeps:
         # is a real signal, and keeps its timeout.
         least = {None: FIRST_WAIT, False: 0, True: math.inf}[self.answered.get(event)]
         return self.shortened(seconds, caller, 0 if is_alone else least)
+
+    def noting_first(self, event: Any, seconds: Any, caller: FrameType, is_alone: bool) -> AbstractContextManager[None]:
+        """Notes a wait for as long as it lasts, if it exceeds the limit only because it is the event's first."""
+        is_first = not is_alone and event not in self.answered
+        is_spared = is_first and self.limit < FIRST_WAIT and self.exceeds(self.limit, seconds, caller)
+        return self.first_waits.at(place_of(caller)) if is_spared else nullcontext()
 
     def note(self, event: Any, is_set: bool) -> None:
         self.answered[event] = is_set or self.answered.get(event, False)
@@ -176,7 +220,8 @@ class Sleeps:
     def blocking_wait(self, real: Function) -> Function:
         def wait(event: Any, timeout: Any = None) -> Any:
             is_alone = sys.modules["threading"].active_count() == 1
-            is_set = real(event, self.of_event(event, timeout, sys._getframe(1), is_alone))
+            with self.noting_first(event, timeout, sys._getframe(1), is_alone):
+                is_set = real(event, self.of_event(event, timeout, sys._getframe(1), is_alone))
             self.note(event, is_set)
             return is_set
 
@@ -199,7 +244,8 @@ class Sleeps:
             is_alone, event = shared() is None, shared() or asyncio.Event()
 
             try:
-                return await real(event.wait(), self.of_event(event, timeout, sys._getframe(1), is_alone), **named)
+                with self.noting_first(event, timeout, sys._getframe(1), is_alone):
+                    return await real(event.wait(), self.of_event(event, timeout, sys._getframe(1), is_alone), **named)
             finally:
                 self.note(event, event.is_set())
 

@@ -48,6 +48,9 @@ SHARED = "taonet-module"
 # The states of a process that has not ended.
 ALIVE = ("running", "paused")
 
+# The states of a process that neither runs nor has finished its work.
+ENDED = ("stopped", "killed", "not started")
+
 # By how many seconds the program's own limit for a neuron exceeds the timeout of a test.
 LIMIT_MARGIN = 60
 
@@ -225,7 +228,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         """Kills nodes, services or neurons. This does not fail the test, and neither does their earlier crash."""
         names = self._processes(names)
         now = self._states()
-        ended = {name for name in names if name not in self._nodes and now.get(name) in ("stopped", "killed")}
+        ended = {name for name in names if name not in self._nodes and now.get(name) in ENDED}
         self._killed |= ended
         if not ended or ended != set(names):
             self.run("kill", *(name for name in names if name not in ended))
@@ -397,7 +400,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         return wallet
 
     def logs(self, *names: str, lines: int = 20) -> str:
-        """The last log lines of these processes, or of all processes."""
+        """The last log lines of these processes, or of all processes. They begin at `taonet_module`'s last reset."""
         return self._call(["logs", *names, "--lines", lines])
 
     def check(self) -> None:
@@ -577,6 +580,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         for name in states:
             (self._dir / name / EMPTY_SCORES).unlink(missing_ok=True)
         self._weight_check.reset()
+        self._ask("hide_logs")
 
         # A service that had finished, such as a migration, runs again too.
         if services := [name for name in self._services if saved.states[name] in (*ALIVE, "finished")]:

@@ -1,7 +1,7 @@
 //! The pipe's requests about the programs of a network of processes.
 
 use super::answers::{Answer, encode};
-use crate::cli::output::block_on;
+use crate::cli::output::{CliError, block_on, system};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{path::Path, time::Duration};
@@ -23,6 +23,7 @@ use taonet_orchestrator::{
         shim_problems::{self, ShimProblem},
     },
 };
+use taonet_support::logging::log_file;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -54,8 +55,10 @@ pub(super) enum Ask {
     RestoreCommands(ProgramSnapshot),
     /// Pauses all programs that run, so that their files stand still. Returns their names.
     Pause,
-    /// Stops the services in order, so that a database leaves no shared memory behind.
+    /// Stops the services in order for a reset, so that a database leaves no shared memory behind.
     StopServices,
+    /// Makes `logs` leave out all lines so far.
+    HideLogs,
     /// Stops the programs, which may save files as they end. Returns the warnings about the user's files.
     Finish,
 }
@@ -85,11 +88,11 @@ impl Ask {
                 }
                 Ask::Timeout { holds_blocks, awaits_file } => {
                     let awaited = Awaited::of(&record).await;
-                    let (diagnosis, remedy) = awaited.diagnosis();
+                    let (diagnosis, remedy) = awaited.diagnosis(&record);
                     json!({
                         "awaited": awaited.summary(),
                         "diagnosis": after_timeout(&record, &diagnosis, awaits_file).trim_start(),
-                        "remedy": remedy.or_else(|| awaited.validator_hint(holds_blocks)),
+                        "remedy": remedy.or_else(|| awaited.validator_hint(&record, holds_blocks)),
                     })
                 }
                 Ask::Troubles => troubles(&record),
@@ -100,7 +103,8 @@ impl Ask {
                 Ask::Commands => json!(ProgramSnapshot::of(&record)?),
                 Ask::RestoreCommands(saved) => saved.restore(&mut record).await.map(|()| Value::Null)?,
                 Ask::Pause => pause(&record).into(),
-                Ask::StopServices => launch::services::stop(record.services.iter()).map(|()| Value::Null)?,
+                Ask::StopServices => launch::services::stop_for_reset(&record).map(|()| Value::Null)?,
+                Ask::HideLogs => hide_logs(&record).map(|()| Value::Null)?,
                 Ask::Finish => {
                     processes::stop_programs(&record);
                     let changes = isolation::change_warning(&record)?;
@@ -123,6 +127,15 @@ fn neuron(name: &str, uri: &str) -> Value {
 fn pause(record: &NetworkRecord) -> Vec<&str> {
     let running = record.programs().filter(|program| NodeState::of(program.process) == NodeState::Running);
     running.filter(|program| programs::pause(*program).is_ok()).map(|program| program.name).collect()
+}
+
+/// Answers [`Ask::HideLogs`].
+fn hide_logs(record: &NetworkRecord) -> Result<(), CliError> {
+    for (name, _, log) in record.members() {
+        log_file::hide_so_far(log)
+            .map_err(|error| system(format!("failed to reset the log of {name}"), &error))?;
+    }
+    Ok(())
 }
 
 /// Answers [`Ask::Files`], with the fields of `ProgramFiles` in Python.

@@ -73,7 +73,7 @@ def net(taonet_module, project):
 def test_each_test_of_a_module_gets_the_first_database(net, turn):
     assert sql(net, "SELECT note FROM notes") == [("from the fixture",)]
     sql(net, "INSERT INTO notes VALUES ('from a test')")
-    assert net.logs("migrate", lines=100).count("CREATE TABLE") == turn + 1
+    assert net.logs("migrate", lines=100).count("CREATE TABLE") == 1
 
     net.epochs(2, wait=False)
     assert net["good"].incentive == 1

@@ -7,6 +7,7 @@
 //! 2. A log is copied and emptied, not renamed, because programs keep it open. What they write between the copy and
 //!    the emptying is lost.
 //! 3. The log is locked during a rotation. A reader that holds a shared lock sees files that fit together.
+//! 4. If `<log>.shown` exists, it says at which byte of the stream a reader begins.
 
 use crate::files;
 use std::{
@@ -26,8 +27,26 @@ fn start_file(log: &Path) -> PathBuf {
 }
 
 /// All files of a log. They need not exist.
-pub fn all(log: &Path) -> [PathBuf; 3] {
-    [log.to_owned(), old(log), start_file(log)]
+pub fn all(log: &Path) -> [PathBuf; 4] {
+    [log.to_owned(), old(log), start_file(log), shown_file(log)]
+}
+
+fn shown_file(log: &Path) -> PathBuf {
+    log.with_added_extension("shown")
+}
+
+/// At which byte of the stream a reader begins.
+pub fn first_shown(log: &Path) -> u64 {
+    files::read(&shown_file(log)).ok().and_then(|text| text.parse().ok()).unwrap_or(0)
+}
+
+/// Makes readers begin after all that the log has now. A log that does not exist has nothing to hide.
+pub fn hide_so_far(log: &Path) -> io::Result<()> {
+    let length = match fs::metadata(log) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        about => about?.len(),
+    };
+    files::replace(&shown_file(log), start(log).saturating_add(length).to_string().as_bytes())
 }
 
 /// How many bytes of the stream come before the log.

@@ -23,4 +23,4 @@ pub(crate) use errors::{
 pub(crate) use layout::{
     HomeDir, IsolationDir, Marker, MarketDir, NetworkDir, NeuronDir, NodeDir, ProcessDir, SHIM, fingerprint,
 };
-pub(crate) use ports::Ports;
+pub(crate) use ports::{Ports, answering_address};

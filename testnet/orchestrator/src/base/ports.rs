@@ -14,7 +14,7 @@ use rustix::fs::OFlags;
 use std::{
     fs::File,
     io::{self, Seek, Write},
-    net::{Ipv4Addr, TcpListener, UdpSocket},
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, TcpListener, UdpSocket},
     ops::Range,
     os::unix::fs::OpenOptionsExt,
 };
@@ -57,6 +57,12 @@ impl Ports {
         self.0.push(claim);
         Ok(())
     }
+}
+
+/// The address at which a port of this computer accepts connections. A server on `localhost` may have chosen either.
+pub(crate) fn answering_address(port: u16) -> Option<IpAddr> {
+    let addresses = [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()];
+    addresses.into_iter().find(|address| check_unanswered((*address, port).into()).is_err())
 }
 
 /// The next port of the user's counter. Each user begins at another port. Where `/tmp` cannot be written, the port is

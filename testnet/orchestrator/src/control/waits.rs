@@ -32,11 +32,11 @@ use crate::{
     observe::{
         crashes::first_crash,
         failed_tasks,
-        failure::{Diagnosis, ends_with_error, last_words, of_program},
+        failure::{Diagnosis, add_lines, ends_with_error, last_words, of_program},
         late_validator,
         neuron_facts::{Hindrance, Look, has_submitted},
         refused_calls, refused_weights,
-        services::none_crashed,
+        services::{none_crashed, outage_hint, report},
         state::{BLOCKS_TO_SERVE, Facts, Lack, Life, State},
         watchdog, weight_rules,
     },
@@ -173,6 +173,14 @@ fn stretched(limit: Duration, lost: Duration) -> Duration {
     limit.saturating_add(lost).min(limit.saturating_mul(MAX_STRETCH))
 }
 
+/// A time for a message: whole seconds, or milliseconds if it is shorter than one.
+fn rounded(time: Duration) -> Duration {
+    match time.as_secs() {
+        0 => Duration::from_millis(time.subsec_millis().into()),
+        seconds => Duration::from_secs(seconds),
+    }
+}
+
 /// The settings and the progress of one wait.
 struct Wait<'c> {
     client: &'c Client,
@@ -199,7 +207,10 @@ pub(crate) async fn until(
         refused_weights::warn_during(&record.clone(), poll(client, record, goal, pending, round_done)).await;
     // A neuron may have failed because it has lost a service.
     none_crashed(record, &[])?;
-    waited
+    waited.map_err(|mut failure| {
+        add_lines(&mut failure.error, &report(&record.services));
+        failure
+    })
 }
 
 /// The loop of [`until`].
@@ -401,7 +412,7 @@ impl Wait<'_> {
             Some(_) if !is_lost(facts) => Ok(true),
             None if facts.may_rest() => Ok(false),
             left => {
-                let after = if left.is_none() { self.after(limit) } else { String::new() };
+                let after = if left.is_none() { self.after(used) } else { String::new() };
                 Err(gave_up(neuron, facts, self.goal, format!("it has {lack}{after}")).await)
             }
         }
@@ -412,17 +423,16 @@ impl Wait<'_> {
         self.client.control().await.is_ok_and(|control| control.production() != Production::Interval)
     }
 
-    /// The clause of an error that names the `limit` which has run out, and says how to raise it.
-    fn after(&self, limit: Duration) -> String {
-        // A stretched limit is no round number.
-        let limit = if limit.as_secs() == 0 { limit } else { Duration::from_secs(limit.as_secs()) };
+    /// The clause of an error that names the time which has passed, and says how to raise its limit.
+    fn after(&self, used: Duration) -> String {
+        let used = rounded(used);
         let setting = if self.limit.as_secs() < SUGGESTED_MINUTES * 60 {
             format!("set {TIMEOUT_VARIABLE}={SUGGESTED_MINUTES}min")
         } else {
             format!("raise {TIMEOUT_VARIABLE}")
         };
         format!(
-            " after {limit:?} (to wait longer, {setting}, start_timeout in the network file, or timeout= in Python)"
+            " after {used:?} (to wait longer, {setting}, start_timeout in the network file, or timeout= in Python)"
         )
     }
 }
@@ -494,7 +504,9 @@ async fn gave_up(neuron: &NeuronRecord, facts: &Facts, goal: Goal, check: String
 
     // Put the likeliest explanation in front of the general advice.
     let first = if neuron.is_validator() {
-        late_validator::hint(neuron, matches!(goal, Goal::Block { slot: Some(_) }))
+        let holds_blocks = matches!(goal, Goal::Block { slot: Some(_) });
+        let outage = neuron.network().ok().filter(|_| holds_blocks).and_then(|record| outage_hint(&record));
+        outage.or_else(|| late_validator::hint(neuron, holds_blocks))
     } else if refused_calls::first(neuron).is_some() {
         Some("correct the transactions that the chain has refused".to_owned())
     } else {

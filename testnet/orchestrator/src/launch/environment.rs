@@ -14,7 +14,7 @@ use crate::{
 };
 use For::{BuiltIn, Everyone, Miners, Neurons, Programs, Services, Wallets};
 use InRun::{Always, Never, WithNeuron};
-use std::{cell::OnceCell, env, ffi::OsString, io, path, process::Command, slice};
+use std::{cell::OnceCell, env, ffi::OsString, io, os::unix::fs::MetadataExt, path, process::Command, slice};
 use taonet_api::{client::Access, network_id::NetworkId};
 use taonet_simulator::network_file::{Role, ServiceSpec};
 
@@ -64,6 +64,7 @@ const VARIABLES: &[(&str, InRun, For)] = &[
     ("BT_LOGGING_LOGGING_DIR", WithNeuron, Programs(|to| maybe(to.folder().map(|folder| logging_folder::of(&folder))))),
     // Without this, newer releases of the SDK ignore a program's arguments and their defaults.
     ("BT_NO_PARSE_CLI_ARGS", WithNeuron, Programs(|_| value("false"))),
+    ("COMPOSE_PROJECT_NAME", Never, Programs(compose_project)),
     (ServiceSpec::PORT, Never, Services(|service| shown(Some(service.port)))),
 
     // Neurons with a wallet.
@@ -307,6 +308,16 @@ fn path_with_taonet(environment: &Environment<'_>) -> Value {
         all.insert(0, folder);
     }
     Ok(env::join_paths(all).ok())
+}
+
+/// Compose would otherwise name its project after the folder, and take over the user's own containers and volumes.
+fn compose_project(environment: &Environment<'_>) -> Value {
+    let Some(network) = environment.local_network() else { return Ok(None) };
+
+    // Networks in different homes can have the same name.
+    let inode = network.dir.metadata()?.ino();
+    let name = network.id.to_lowercase().replace(|letter: char| !letter.is_ascii_alphanumeric(), "-");
+    value(format!("taonet-{name}-{inode}"))
 }
 
 /// It is never unset, because the SDK would then connect to mainnet.

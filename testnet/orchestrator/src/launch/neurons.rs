@@ -25,7 +25,7 @@ use super::{
     environment::{Environment, Owner, Site},
     neuron_ports,
     processes::taonet,
-    programs, variables,
+    programs, variables, wrapper,
 };
 use crate::{
     base::{
@@ -359,6 +359,7 @@ async fn replace_process(
     if !stop_all(neuron.process.as_slice()).is_empty() {
         return Err(stuck(&neuron.name, &neuron.log));
     }
+    neuron.as_program().into_iter().for_each(wrapper::warn_if_timed_out);
 
     // This follows the stop, because a program that saves a file as it ends would overwrite the user's edit.
     if neuron.runs_program() {

@@ -1,11 +1,12 @@
 //! Prepares a new process of a network, and stops all of them.
 
+use super::wrapper;
 use crate::{
     base::{
         Process,
         process::{OwnerLock, SUPERVISOR_VARIABLE, Writers, open_files, pid_files::OrphanMark, stop_all},
     },
-    disk::{NetworkRecord, ProcessManager, user_home},
+    disk::{NetworkRecord, ProcessManager, isolation::editable, user_home},
 };
 use std::{env, io, path::PathBuf, process::Command};
 
@@ -45,6 +46,8 @@ pub fn stop(record: &mut NetworkRecord) -> Vec<Process> {
         OrphanMark::remove_all(&record.dir);
     }
 
+    record.programs().for_each(wrapper::warn_if_timed_out);
+    editable::point_at_project(&record.folder().isolation());
     for home in user_home::all(record) {
         user_home::unlink(&home);
     }

@@ -26,6 +26,7 @@ pub(super) fn command(
     logging_folder::create(dir)?;
     user_home::prepare(network, program.name)?;
     shim_problems::reset(&program.folder())?;
+    program.folder().first_wait().clear()?;
 
     let mut command = taonet(network)?;
     workdir::confine(&mut command, &copies, program, inherited)?;

@@ -6,14 +6,20 @@
 //!    port if that is free.
 //! 3. As with neurons, a stored command is never run from a copy of the network's folder.
 //! 4. Services stop in the reverse order of their start, so that an API ends before its database.
+//! 5. A port that answers after a kill, or before a start, belongs to a server that taonet cannot reach. So both fail,
+//!    unless the service's last run has finished and left that server behind, as `docker compose up -d` does.
 
 use super::{
     Options,
     environment::{Environment, Owner, Site},
-    programs, variables,
+    programs, variables, wrapper,
 };
 use crate::{
-    base::{NeuronDir, Ports, Process, fingerprint, process::stop_all, stuck, unwritable},
+    base::{
+        Marker, NeuronDir, Ports, Process, answering_address, failure, fingerprint,
+        process::{stop_all, wait_until},
+        stuck, unwritable,
+    },
     disk::{Inherited, NetworkRecord, ServiceRecord, check_name, remove_folder, set_aside},
 };
 use std::{fs, io, path::Path};
@@ -112,7 +118,7 @@ fn write(
     }
 
     // Until it starts, it must not count as crashed.
-    folder.killed().set()?;
+    folder.killed().set().and(folder.not_started().set())?;
     let port = ports.reserve(earlier.map_or(0, |earlier| earlier.port))?;
     Ok(ServiceRecord { port, origin: fingerprint(folder.of_service().path())?, log: folder.log(), ..new })
 }
@@ -133,6 +139,41 @@ pub(crate) fn check_trusted(service: &ServiceRecord) -> Result<(), ApiError> {
     Err(ApiError::invalid(sentence, "Start the stopped network with --setup FILE, which specifies it again."))
 }
 
+/// Checks that no other server has the port of a service that is about to start (rule 5).
+pub(crate) fn check_port(service: &ServiceRecord) -> Result<(), ApiError> {
+    let folder = service.folder();
+    if folder.finished().is_set() || folder.may_keep_port().is_set() || port_closes(service) {
+        return Ok(());
+    }
+    Err(foreign_server(service, "cannot start, because its port already answers"))
+}
+
+/// Ends a service immediately, and marks it as killed.
+///
+/// # Errors
+/// Fails if the service is not running, does not end, or leaves a server on its port.
+pub fn kill(service: &ServiceRecord) -> Result<(), ApiError> {
+    programs::kill(service.as_program())?;
+    if port_closes(service) {
+        return Ok(());
+    }
+    Err(foreign_server(service, "was killed, but its port still answers"))
+}
+
+/// Waits a few seconds, because a server that belongs to a daemon may end a little later than its client.
+fn port_closes(service: &ServiceRecord) -> bool {
+    wait_until(|| answering_address(service.port).is_none())
+}
+
+fn foreign_server(service: &ServiceRecord, problem: &str) -> ApiError {
+    let remedy = format!(
+        "stop the server on port {} yourself. taonet reaches only the processes that the service's command has \
+         started, and not those of a daemon such as Docker",
+        service.port
+    );
+    ApiError { remedy, ..failure(&service.name, format!("the service {problem}")) }
+}
+
 /// Starts a service that does not run, and stores its process.
 pub(crate) fn start(network: &mut NetworkRecord, index: usize) -> io::Result<()> {
     let service = &network.services[index];
@@ -142,23 +183,35 @@ pub(crate) fn start(network: &mut NetworkRecord, index: usize) -> io::Result<()>
     variables::give(&mut command, network, Owner::Service(service), &inherited)?;
 
     let folder = service.folder();
-    folder.finished().clear()?;
+    [folder.finished(), folder.listened(), folder.may_keep_port()].iter().try_for_each(Marker::clear)?;
     network.services[index].process = Some(Process::start(&mut command, &service.log)?);
     network.write()?;
-    folder.killed().clear()
+    folder.killed().clear().and(folder.not_started().clear())
 }
 
 /// Stops these services, the last one first. They count as killed until they start again.
 ///
 /// # Errors
 /// Fails if one does not end.
-pub fn stop<'r>(
+pub(crate) fn stop<'r>(
     services: impl DoubleEndedIterator<Item = &'r ServiceRecord> + Clone,
 ) -> Result<(), ApiError> {
     // All are marked first, because one may exit when it loses another.
     services.clone().try_for_each(|service| service.folder().killed().set()).map_err(unwritable)?;
-    match services.rev().find(|service| !stop_all(service.process.as_slice()).is_empty()) {
-        Some(service) => Err(stuck(&service.name, &service.log)),
-        None => Ok(()),
+    for service in services.rev() {
+        if !stop_all(service.process.as_slice()).is_empty() {
+            return Err(stuck(&service.name, &service.log));
+        }
+        wrapper::warn_if_timed_out(service.as_program());
     }
+    Ok(())
+}
+
+/// Stops all services for a reset between two tests, which must not fail over a port.
+///
+/// # Errors
+/// Fails if one does not end.
+pub fn stop_for_reset(network: &NetworkRecord) -> Result<(), ApiError> {
+    stop(network.services.iter())?;
+    network.services.iter().try_for_each(|service| service.folder().may_keep_port().set()).map_err(unwritable)
 }

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     base::request_failure,
-    disk::{Inherited, NetworkRecord, NeuronRecord, ProgramSettings, shim},
+    disk::{Inherited, NetworkRecord, NeuronRecord, ProgramSettings, proxy, shim},
     observe::{connect_to, leading_node, on_chain},
 };
 use std::{collections::BTreeSet, ffi::OsString, io, path::Path, process::Command};
@@ -385,6 +385,14 @@ pub fn of(
 
     for (_, value) in all.iter_mut().filter(|(name, _)| name == shim::PYTHON_PATH) {
         *value = shim::in_front_of(network, value)?;
+    }
+
+    // The file may set a proxy, or replace the exceptions from the shell's.
+    if all.iter().any(|(name, _)| name.to_lowercase().ends_with("_proxy")) {
+        for (name, value) in proxy::environment(network, &inherited.with(&all)) {
+            all.retain(|(own, _)| own != name);
+            all.push((name.to_owned(), value));
+        }
     }
     Ok(all)
 }

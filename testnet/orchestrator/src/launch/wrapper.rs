@@ -23,8 +23,9 @@ use crate::{
     base::{
         NeuronDir, Process,
         process::{open_files, pid_files::OrphanMark},
+        screen::wrapping::print_even_if_quiet,
     },
-    disk::{user_home, wallet::Watch},
+    disk::{Program, user_home, wallet::Watch},
     observe::{
         exit_reason::ENDED,
         shim_problems::{self, ShimProblem},
@@ -191,9 +192,14 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     };
 
     drop(troubles);
-    let all_have_ended = program.stop(STOP_TIMEOUT).await;
-    if all_have_ended && let Some(mark) = orphan_mark {
+    let stopped = program.stop(STOP_TIMEOUT).await;
+    if stopped.is_complete
+        && let Some(mark) = orphan_mark
+    {
         mark.remove();
+    }
+    if stopped.has_timed_out && ended.is_none() {
+        note_timeout(dir);
     }
 
     if let Some(watch) = watch {
@@ -203,6 +209,29 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         user_home::hand_over(home);
     }
     Ok(ended)
+}
+
+/// What has happened to a program that was too slow to stop.
+fn timed_out() -> String {
+    format!("was killed, because it was still running {} s after SIGTERM", STOP_TIMEOUT.as_secs())
+}
+
+/// Says that in the log, and leaves a mark for the command that has stopped the program.
+fn note_timeout(dir: Option<&Path>) {
+    print_line(format!("warning: the program {}", timed_out()));
+    if let Some(Err(error)) = dir.map(|dir| NeuronDir::at(dir).stop_timed_out().set()) {
+        print_line(format!("failed to note that: {error}"));
+    }
+}
+
+/// Warns once if a program that was asked to stop had to be killed.
+pub(crate) fn warn_if_timed_out(program: Program<'_>) {
+    let mark = program.folder().stop_timed_out();
+    if mark.is_set() {
+        // If the mark stays, the warning is only repeated.
+        let _ = mark.clear();
+        print_even_if_quiet(&format!("warning: {} {}", program.name, timed_out()));
+    }
 }
 
 /// Waits until the program of the neuron with this folder may start.

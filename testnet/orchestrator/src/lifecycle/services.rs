@@ -5,6 +5,7 @@ use crate::{
     control::waits::services::until_ready,
     disk::{NetworkRecord, isolation},
     launch::{environment::Owner, services, variables},
+    observe::services::ServiceState,
 };
 use taonet_api::ApiError;
 
@@ -35,7 +36,10 @@ pub async fn start_services(
     isolation::check(record, record.programs().next())?;
 
     // The copy follows the stop, because a service that saves a file as it ends would overwrite the user's edit.
-    services::stop(chosen)?;
+    services::stop(chosen.clone())?;
+    for service in chosen {
+        service.folder().not_started().set().map_err(unwritable)?;
+    }
     isolation::prepare(record)?;
     drop(turn);
 
@@ -43,6 +47,7 @@ pub async fn start_services(
         let turn = record.take_turn("starting a service").await?;
         // Another command may have started it meanwhile.
         services::stop([&record.services[index]].into_iter())?;
+        services::check_port(&record.services[index])?;
         services::start(record, index)
             .map_err(|error| system_failure("failed to start a service", &error))?;
         drop(turn);
@@ -58,7 +63,10 @@ pub(super) async fn start_ended(
     finished_too: bool,
     screen: &mut Screen,
 ) -> Result<(), ApiError> {
-    let has_ended = |index: &usize| finished_too || !record.services[*index].is_running_or_finished();
+    let has_ended = |index: &usize| match ServiceState::of(&record.services[*index]) {
+        ServiceState::Running | ServiceState::Paused | ServiceState::Finished => finished_too,
+        ServiceState::NotStarted | ServiceState::Killed | ServiceState::Crashed => true,
+    };
     let indices = Vec::from_iter((0..record.services.len()).filter(has_ended));
     Box::pin(start_services(record, &indices, screen)).await?;
 

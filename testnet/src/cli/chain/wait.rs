@@ -209,7 +209,7 @@ impl Wait {
             && self.goal.neuron().is_some()
             && keys::of_neuron().is_none()
         {
-            let (diagnosis, _) = Awaited::of(record).await.diagnosis();
+            let (diagnosis, _) = Awaited::of(record).await.diagnosis(record);
             sentence = after_timeout(record, &format!("{sentence}\n{diagnosis}"), false);
         }
 

@@ -43,7 +43,7 @@ use taonet_orchestrator::{
     base::Screen,
     control::{Paused, Then, TimeControl, next_epoch},
     disk::{Home, NetworkRecord, NodeRecord, Turn, mode_name},
-    observe::{Health, expired_weights, missed_blocks, program_warnings, will_depend, will_stop},
+    observe::{Health, expired_weights, failure, missed_blocks, program_warnings, will_depend, will_stop},
 };
 use taonet_subnets::{
     amount::{MAX_SUPPLY, RAO_PER_TAO, Tao},
@@ -347,6 +347,15 @@ struct MiningRun {
     all_s: f64,
 }
 
+/// Adds for how long the command has been mining, because the time in an error is only that of the last block's wait.
+fn with_total_time(mut error: ApiError, started: Instant) -> ApiError {
+    let seconds = started.elapsed().as_secs();
+    if seconds > 0 {
+        failure::add_lines(&mut error, &format!("\n  the command has run for {seconds} s in all"));
+    }
+    error
+}
+
 /// Pauses the network, mines until the goal is reached, and waits until all nodes have the blocks. Returns the result
 /// as JSON and as text.
 async fn mine(
@@ -368,7 +377,9 @@ async fn mine(
             Some(record) => {
                 // Each block takes a turn of its own, because the neurons' programs may need one meanwhile.
                 drop(turn.take());
-                goal.mine_with_neurons(paused, record, show).await?
+                goal.mine_with_neurons(paused, record, show)
+                    .await
+                    .map_err(|error| with_total_time(error, started))?
             }
             None => paused.mine(until, |mined| show(mined, None)).await?,
         };

@@ -72,6 +72,25 @@ pub(crate) fn mapped_files(pid: u32) -> Vec<PathBuf> {
     String::from_utf8_lossy(&bytes).lines().filter_map(|line| Some(line[line.find('/')?..].into())).collect()
 }
 
+/// The TCP ports at which a process listens.
+pub(crate) fn listening_ports(pid: u32) -> Vec<u16> {
+    const LISTENING: &str = "0A";
+
+    let descriptors = fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
+    let open = Vec::from_iter(descriptors.flat_map(|entry| fs::read_link(entry.path())));
+    let tables =
+        ["tcp", "tcp6"].map(|name| fs::read_to_string(format!("/proc/{pid}/net/{name}")).unwrap_or_default());
+
+    let port_of = |socket: &str| {
+        // The second field is `ADDRESS:PORT` in hex, the fourth the state, and the tenth the inode.
+        let fields = Vec::from_iter(socket.split_whitespace());
+        let is_own = open.contains(&format!("socket:[{}]", fields.get(9)?).into());
+        let (_, port) = fields[1].split_once(':').filter(|_| is_own && fields[3] == LISTENING)?;
+        u16::from_str_radix(port, 16).ok()
+    };
+    tables.iter().flat_map(|table| table.lines()).filter_map(port_of).collect()
+}
+
 /// The average number of threads that have run, or waited for a processor, in the last minute.
 pub(crate) fn load_average() -> Option<f64> {
     fs::read_to_string("/proc/loadavg").ok()?.split(' ').next()?.parse().ok()

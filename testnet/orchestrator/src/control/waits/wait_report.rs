@@ -13,7 +13,7 @@ use crate::{
         failure::{last_traceback, last_words, of_program},
         late_validator, leading_node,
         neuron_facts::{Look, has_submitted},
-        program_warnings, refused_calls, refused_weights, shim_problems,
+        program_warnings, refused_calls, refused_weights, services, shim_problems,
         state::{Lack, OnChain},
         watchdog, weight_rules,
     },
@@ -173,15 +173,16 @@ impl Awaited {
 
     /// What may help if the likeliest cause is a validator whose weights are missing. `holds_blocks` says that the
     /// caller has made the blocks wait for them.
-    pub fn validator_hint(&self, holds_blocks: bool) -> Option<String> {
+    pub fn validator_hint(&self, record: &NetworkRecord, holds_blocks: bool) -> Option<String> {
         let (suspect, _) =
             self.suspects.first().filter(|(one, _)| self.late_validators.contains(&one.name))?;
-        late_validator::hint(suspect, holds_blocks)
+        let outage = services::outage_hint(record).filter(|_| holds_blocks);
+        outage.or_else(|| late_validator::hint(suspect, holds_blocks))
     }
 
-    /// For each program that may be the cause: its refused transactions, and its traceback or its last lines. The
-    /// remedy is set if one is known that is better than to correct the program.
-    pub fn diagnosis(&self) -> (String, Option<String>) {
+    /// For each program that may be the cause: its refused transactions, and its traceback or its last lines. What is
+    /// known of the services follows. The remedy is set if one is known that is better than to correct the program.
+    pub fn diagnosis(&self, record: &NetworkRecord) -> (String, Option<String>) {
         let mut sentences = Vec::new();
         let mut remedy = None;
 
@@ -194,7 +195,8 @@ impl Awaited {
         }
 
         let task_hint = || failed_tasks::hint(&self.suspects.first()?.0);
-        (sentences.join("\n"), remedy.or_else(|| self.refusal_hint.clone()).or_else(task_hint))
+        let text = sentences.join("\n") + &services::report(&record.services);
+        (text, remedy.or_else(|| self.refusal_hint.clone()).or_else(task_hint))
     }
 }
 

@@ -41,6 +41,12 @@ impl Inherited {
         Ok(Inherited(stored.chain(env::vars_os()).collect()))
     }
 
+    /// These, with some of them replaced or added.
+    pub(crate) fn with(&self, variables: &[(String, OsString)]) -> Inherited {
+        let added = variables.iter().map(|(name, value)| (name.into(), value.clone()));
+        Inherited(self.0.clone().into_iter().chain(added).collect())
+    }
+
     /// Those that the network remembers, if it does.
     pub(crate) fn stored(network: &NetworkDir) -> io::Result<Option<Inherited>> {
         let bytes = match fs::read(network.inherited_variables()) {

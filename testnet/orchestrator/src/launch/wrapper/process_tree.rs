@@ -35,6 +35,14 @@ pub(super) struct ProcessTree {
     child_ended: unix::Signal,
 }
 
+/// How the stop of a program has gone.
+pub(super) struct Stopped {
+    /// Whether it is certain that no process of the program is left.
+    pub(super) is_complete: bool,
+    /// Whether it took SIGKILL.
+    pub(super) has_timed_out: bool,
+}
+
 impl ProcessTree {
     /// Starts the shell. From now on, this value collects all children of this process.
     pub(super) fn start(spawn_shell: impl FnOnce() -> io::Result<Pid>) -> io::Result<ProcessTree> {
@@ -98,9 +106,9 @@ impl ProcessTree {
     }
 
     /// Sends SIGTERM to all processes, and SIGKILL after `grace`. Warns and gives up after `2 * grace`.
-    /// Returns whether it is certain that no process of the program is left.
-    pub(super) async fn stop(mut self, grace: Duration) -> bool {
+    pub(super) async fn stop(mut self, grace: Duration) -> Stopped {
         let started = Instant::now();
+        let mut has_timed_out = false;
         if self.collect() {
             self.signal(Signal::TERM);
             self.signal(Signal::CONT);
@@ -111,12 +119,13 @@ impl ProcessTree {
                 let groups = Process::this().groups_of_descendants();
                 let groups = Vec::from_iter(groups.iter().map(|group| group.as_raw_pid().to_string()));
                 print_line(format!("warning: SIGKILL did not stop process groups {}", groups.join(" ")));
-                return false;
+                return Stopped { is_complete: false, has_timed_out: true };
             } else if started.elapsed() > grace {
                 self.signal(Signal::KILL);
+                has_timed_out = true;
             }
             let _ = timeout(POLL_INTERVAL, self.child_ended.recv()).await;
         }
-        self.adopts
+        Stopped { is_complete: self.adopts, has_timed_out }
     }
 }

@@ -14,7 +14,7 @@ use crate::{
     base::{Ports, failure, key, process::stop_all, stuck, unwritable},
     control::waits::readiness,
     disk::{NeuronRecord, isolation, names, remove_folder, sdk, set_aside, wallet, warn_if_not_removed},
-    launch::{MAX_NEURON_PROCESSES, environment::Owner, neurons, plan::assignment, variables},
+    launch::{MAX_NEURON_PROCESSES, environment::Owner, neurons, plan::assignment, variables, wrapper},
     lifecycle::typed,
     observe::failure::Diagnosis,
 };
@@ -207,7 +207,9 @@ impl Members<'_> {
         // A program that opens an SDK wallet needs sr25519 keys, but this neuron is already registered with others.
         wallet::settle(std::slice::from_ref(neuron)).await;
         if neuron.folder().opened_wallet().is_set() {
-            let remedy = "add it under another name with --sdk, which gives it sr25519 keys".into();
+            let remedy =
+                "add it under another name with --sdk (in Python, sdk=True), which gives it sr25519 keys"
+                    .into();
             readiness =
                 Err(ApiError { remedy, ..failure(&new.name, "its SDK wallet needs sr25519 keys") }.into());
         }
@@ -231,6 +233,14 @@ impl Members<'_> {
         netuid: u16,
         subnet: &Metagraph,
     ) -> Result<NeuronRecord, ApiError> {
+        // A command that already runs with the SDK's keys needs them again.
+        let has_command = |other: &NeuronRecord| {
+            let commands = other.as_program().zip(new.program.as_ref());
+            commands.is_some_and(|(program, (command, _))| program.command == command)
+        };
+        let is_known_sdk = self.record.neurons.iter().any(|other| other.has_sdk_key() && has_command(other));
+        let new = &NewNeuron { sdk: new.sdk || is_known_sdk, ..new.clone() };
+
         let described = new.described(subnet.subnet.as_ref().map_or("", |subnet| &subnet.name));
         let mut neuron = described.map_err(|why| ApiError::invalid(why, "See `taonet net add --help`."))?;
         neuron.netuid = netuid;
@@ -287,6 +297,7 @@ impl Members<'_> {
         if !stop_all(neuron.process.as_slice()).is_empty() {
             return Err(stuck(&neuron.name, &neuron.log));
         }
+        neuron.as_program().into_iter().for_each(wrapper::warn_if_timed_out);
         remove_folder(&self.record.dir.join(&neuron.name)).map_err(unwritable)
     }
 }

@@ -51,7 +51,7 @@ pub fn of_neuron(neuron: &NeuronRecord) -> Option<String> {
 
 /// Like [`of_neuron`], for a service.
 pub fn of_service(service: &ServiceRecord) -> Option<String> {
-    if service.is_running_or_finished() {
+    if service.is_running_or_finished() || service.folder().not_started().is_set() {
         return None;
     }
     if service.folder().killed().is_set() {

@@ -28,8 +28,9 @@ use crate::{
     },
     observe::neurons::{shim_problems::ShimProblem, watchdog},
 };
-use std::{env, fmt, fs, io, path::PathBuf};
+use std::{collections::BTreeSet, env, fmt, fs, io, path::PathBuf};
 use taonet_api::{ApiError, ErrorName};
+use taonet_support::files;
 
 /// The number of failures whose logs are kept. One drill can have thirteen.
 const KEPT: usize = 20;
@@ -54,6 +55,10 @@ const SHOWN_REFUSALS: usize = 5;
 const SHOWN_TASKS: usize = 3;
 const SHOWN_TRACEBACK: usize = 30;
 const SHOWN_LINES: usize = 20;
+
+/// How many different lines of a service the failure of another program shows, and among how many they are searched.
+const SHOWN_DISTINCT: usize = 4;
+const SEARCHED_FOR_DISTINCT: usize = 200;
 
 /// Why a neuron does not work.
 pub struct Diagnosis {
@@ -149,6 +154,28 @@ pub(crate) fn of_service(service: &ServiceRecord, check: impl fmt::Display) -> A
     error
 }
 
+/// Quotes the last lines of a service. Of those that differ only in numbers, such as the time, it shows the newest.
+pub(crate) fn distinct_lines(service: &ServiceRecord) -> String {
+    let log =
+        Vec::from_iter(tail(&service.log, SEARCHED_FOR_DISTINCT).iter().map(|line| without_colors(line)));
+    let mut seen = BTreeSet::new();
+    let distinct = latest_run(&log).iter().rev().filter(|line| {
+        !line.trim().is_empty() && !line.starts_with(ENDED) && seen.insert(line.replace(char::is_numeric, ""))
+    });
+
+    let mut lines = Vec::from_iter(distinct.take(SHOWN_DISTINCT).map(|line| format!("{line:.200}")));
+    lines.reverse();
+    let text = section(&format!("the last distinct lines of the service {}", service.name), &lines);
+    workdir::with_original_paths(&service.folder().network().isolation(), &text)
+}
+
+/// Adds lines to an error, before those on the kept logs and on `share`.
+pub fn add_lines(error: &mut ApiError, lines: &str) {
+    let ends = [format!("\n  {KEPT_IN}").as_str(), SHARE_NOTE].map(|mark| error.sentence.rfind(mark));
+    let end = ends.into_iter().flatten().min().unwrap_or(error.sentence.len());
+    error.sentence.insert_str(end, lines);
+}
+
 /// A part of an error that quotes some lines. It is empty without any.
 fn section(title: &str, lines: &[String]) -> String {
     if lines.is_empty() { String::new() } else { format!("\n  {title}:\n    {}", lines.join("\n    ")) }
@@ -198,8 +225,15 @@ fn last_line(neuron: &NeuronRecord) -> Option<String> {
     line.map(|line| line.trim().replace(char::is_control, " "))
 }
 
-/// That line, as a clause for a line about a wait. It is empty if there is none.
+/// A clause for a line about a wait: where `max_sleep` lets the program wait, or else that line. It may be empty.
 pub(crate) fn last_words(neuron: &NeuronRecord) -> String {
+    if let Ok(place) = files::read_own(neuron.folder().first_wait().path()) {
+        let place = place.replace(char::is_control, " ");
+        return format!(
+            " · {}: {place:.200} waits for an event, and max_sleep allows the first wait a minute",
+            neuron.name
+        );
+    }
     last_line(neuron).map(|line| format!(" · {}: {line:.200}", neuron.name)).unwrap_or_default()
 }
 

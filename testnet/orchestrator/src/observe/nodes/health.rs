@@ -213,9 +213,9 @@ impl Health {
         }
 
         let services = self.record.services.iter();
-        verdict
-            .problems
-            .extend(services.filter_map(|one| folder_facts::service_problem(one, &self.snapshot)));
+        verdict.problems.extend(
+            services.filter_map(|one| folder_facts::service_problem(&self.record, one, &self.snapshot)),
+        );
         for neuron in &self.record.neurons {
             match folder_facts::neuron_problem(neuron, &self.snapshot) {
                 Some(problem) => verdict.problems.push(problem),

@@ -11,7 +11,8 @@ use crate::{
     observe::nodes::calls::{Row, Wanted},
 };
 use std::{collections::BTreeSet, time::Duration};
-use taonet_api::{ApiError, proto::CallOutcome};
+use taonet_api::{ApiError, ErrorName, proto::CallOutcome};
+use taonet_chain::CallError;
 use tokio::time::{sleep, timeout};
 
 /// How often a wait asks the nodes for refusals.
@@ -76,6 +77,14 @@ pub(crate) fn sentence(validator: &NeuronRecord, error: &ApiError) -> String {
 
 /// What the validator's author can do about a refusal.
 pub(crate) fn hint(validator: &NeuronRecord, error: &ApiError) -> String {
+    if error.is(ErrorName::Call(CallError::CommitRevealEnabled)) {
+        return format!(
+            "{} sets its weights openly, which the chain rejected with {}. If your subnet does not use commit-reveal, \
+             add `params = {{ commit_reveal_enabled = false }}` under [[subnet]]. Otherwise commit the weights",
+            validator.name, error.name
+        );
+    }
+
     let remedy = error.remedy.trim_end_matches('.');
     format!("fix the weights of {}, which the chain rejected with {}. {remedy}", validator.name, error.name)
 }
@@ -119,13 +128,20 @@ mod tests {
     use super::*;
     use CallOutcome::{Committed, Executed, Failed, FailedAtReveal, Refused, Revealed};
     use taonet_api::proto::AccountCall;
-    use taonet_chain::CallError;
 
     fn call(block: u64, result: CallOutcome) -> Row {
         let has_error = matches!(result, Refused | Failed | FailedAtReveal);
         let error = has_error.then(|| ApiError::from(CallError::UidVecContainInvalidOne).to_detail());
         let counted_in = matches!(result, Executed | Revealed).then_some(block);
         Row { block, last_block: block, result, error, counted_in, ..Row::from(AccountCall::default()) }
+    }
+
+    #[test]
+    fn the_hint_for_open_weights_has_the_line_that_turns_commit_reveal_off() {
+        let hint_for = |error: CallError| hint(&NeuronRecord::default(), &error.into());
+        let line = "`params = { commit_reveal_enabled = false }`";
+        assert!(hint_for(CallError::CommitRevealEnabled).contains(line));
+        assert!(!hint_for(CallError::UidVecContainInvalidOne).contains(line));
     }
 
     #[test]

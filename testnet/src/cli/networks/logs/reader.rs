@@ -59,12 +59,13 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    /// Opens a log at the beginning of its stream.
+    /// Opens a log at the first byte that is shown.
     pub(super) fn open(path: &Path) -> io::Result<Reader> {
         let file = File::open(path)?;
         let last_bytes = Vec::new();
         let line = Vec::new();
-        Ok(Reader { path: path.into(), file, start: 0, position: 0, last_bytes, line, waited: 0 })
+        let position = log_file::first_shown(path);
+        Ok(Reader { path: path.into(), file, start: 0, position, last_bytes, line, waited: 0 })
     }
 
     /// Whether the path leads to another file now, or to none.
@@ -76,6 +77,7 @@ impl Reader {
 
     /// Goes to the last `count` lines. Returns how many lines the log has.
     pub(super) fn skip_to_last(&mut self, count: usize) -> io::Result<usize> {
+        let first = self.position;
         let end = self.end()?;
 
         // Scan the whole log, and remember where each of the last `count` lines starts.
@@ -104,7 +106,7 @@ impl Reader {
             }
         }
 
-        self.go_to(if all > count { starts.front().copied().unwrap_or(self.position) } else { 0 });
+        self.go_to(if all > count { starts.front().copied().unwrap_or(self.position) } else { first });
         Ok(all)
     }
 

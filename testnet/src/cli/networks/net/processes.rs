@@ -19,7 +19,7 @@ use taonet_orchestrator::{
         waits::{readiness, wait_report},
     },
     disk::{NetworkRecord, own_link},
-    launch::{neurons, nodes, programs},
+    launch::{neurons, nodes, programs, services},
     lifecycle::start_services,
     observe::will_stop,
 };
@@ -151,7 +151,7 @@ impl Action {
                 let what = format!("{} to restart", record.nodes[index].name);
                 screen.waiting_for(&what, nodes::restart(record, index)).await.map(drop)
             }
-            (Action::Kill, Member::Service(index)) => programs::kill(record.services[index].as_program()),
+            (Action::Kill, Member::Service(index)) => services::kill(&record.services[index]),
             (Action::Pause, Member::Service(index)) => programs::pause(record.services[index].as_program()),
             (Action::Kill, Member::Neuron(index)) => neurons::kill(&record.neurons[index]),
             (Action::Pause, Member::Neuron(index)) => neurons::pause(&record.neurons[index]),

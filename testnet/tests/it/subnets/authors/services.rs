@@ -1,7 +1,11 @@
 //! Services: programs of a network file that are no neurons.
 
+mod ports;
+
 use super::write;
-use crate::support::home::{Home, TAONET, number, refused, require_python, run, runs, said, until};
+use crate::support::home::{
+    Home, TAONET, number, on_one_line, refused, require_python, run, runs, said, until,
+};
 use serde_json::Value;
 use std::{
     fs,
@@ -140,7 +144,7 @@ fn a_service_that_fails_or_never_listens_fails_the_start() {
     assert!(!events_file(&home).exists(), "no neuron has started");
 
     project(&home, &format!("start_timeout = '200ms'\n{}", service("job", "sleep 600")));
-    refused(&home, &format!("up -d --setup {file}"), "accepts no connections after 200ms");
+    refused(&home, &format!("up -d --setup {file}"), "accepts no connections after");
 
     project(&home, &format!("start_timeout = '200ms'\n{}wait = false", service("job", "sleep 600")));
     home.up(&["--setup", &file]);
@@ -192,4 +196,87 @@ fn commands_for_several_hosts_refuse_services() {
     ] {
         refused(&home, &line, "web is a service, but on several hosts");
     }
+}
+
+#[test]
+fn a_service_that_waits_for_an_earlier_one_has_not_been_killed() {
+    let home = Home::new();
+    let slow =
+        service("db", &format!("touch $EVENTS.began; until [ -e $EVENTS.go ]; do sleep 0.05; done; {WEB}"));
+    let file = project(&home, &format!("start_timeout = '5min'\n{slow}{}", service("api", WEB)));
+    let mut up = Command::new(TAONET);
+    up.args(["up", "-d", "--no-sync", "--sdk-port", "0", "--setup", &file]).env("TAONET_HOME", home.0.path());
+    let mut up = up.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("taonet runs");
+    until("db has begun", || events_file(&home).with_extension("began").exists());
+    until("db runs", || shown(&home, 0)["state"] == "running");
+
+    let api = shown(&home, 1);
+    let status = on_one_line(said(&home.taonet(&["status"])).as_bytes());
+    fs::write(events_file(&home).with_extension("go"), "").expect("written");
+    assert!(up.wait().expect("it ends").success());
+
+    assert!(api["state"] == "not started" && api["ended"].is_null(), "{api}");
+    assert!(status.contains("api has not started yet, because the network is waiting for db"), "{status}");
+    assert_eq!(shown(&home, 1)["state"], "running");
+}
+
+#[test]
+fn a_program_that_is_too_slow_to_stop_is_named() {
+    let home = Home::new();
+    let slow = service("store", &format!("trap '' TERM; {WEB}"));
+    home.up(&["--name", "lab", "--setup", &project(&home, &[slow, service("web", WEB)].concat())]);
+
+    for line in [&["restart", "store", "web"][..], &["down", "--keep", "lab"]] {
+        let printed = on_one_line(&home.taonet(line).stderr);
+        assert!(printed.contains("store was killed, because it was still running 3 s after"), "{printed}");
+        assert!(!printed.contains("web was killed"), "{printed}");
+    }
+    assert!(said(&home.taonet(&["logs", "-n", "lab", "store"])).contains("3 s after SIGTERM"));
+}
+
+#[test]
+#[ignore = "exhaustive"]
+fn exhaustive_a_log_is_rotated_again_after_a_failure() {
+    let home = Home::new();
+    home.up(&["--name", "lab", "--setup", &project(&home, &service("web", WEB))]);
+    let log = home.0.path().join("lab/web/log");
+    let length = || fs::metadata(&log).expect("a log").len();
+
+    // The old log cannot replace a folder. The report of that makes the log longer.
+    const TOO_LONG: u64 = 33 << 20;
+    let old = log.with_extension("old");
+    fs::create_dir(&old).expect("a folder");
+    fs::File::options().write(true).open(&log).and_then(|log| log.set_len(TOO_LONG)).expect("a long log");
+    until("the rotation has failed", || {
+        let bytes = fs::read(&log).expect("a log");
+        String::from_utf8_lossy(&bytes[bytes.len() - 1_000..]).contains("failed to rotate")
+    });
+
+    fs::remove_dir(old).expect("removed");
+    until("the log is rotated", || length() < TOO_LONG);
+}
+
+#[test]
+fn each_network_has_its_own_compose_project() {
+    let projects = [(); 2].map(|()| {
+        let home = Home::new();
+        let file = project(&home, &service("db", "echo $COMPOSE_PROJECT_NAME >>$EVENTS"));
+        let mut up = Command::new(TAONET);
+        up.args(["up", "-d", "--no-sync", "--sdk-port", "0", "--name", "lab", "--setup", &file]);
+        let started = up.env("TAONET_HOME", home.0.path()).env("COMPOSE_PROJECT_NAME", "mine").output();
+        assert!(started.expect("taonet runs").status.success());
+        events(&home)
+    });
+    assert!(projects[0].starts_with("taonet-lab-") && projects[0] != projects[1], "{projects:?}");
+}
+
+#[test]
+fn a_proxy_in_the_file_leaves_out_the_local_addresses() {
+    let home = Home::new();
+    let proxy = "env.https_proxy = 'http://127.0.0.1:1'\nenv.no_proxy = 'inner.example'\n";
+    let file = project(&home, &format!("{proxy}{}", service("job", "echo $no_proxy >>$EVENTS")));
+    home.up(&["--setup", &file]);
+
+    let exceptions = events(&home);
+    assert!(exceptions.starts_with("inner.example,localhost,127.0.0.1,"), "{exceptions}");
 }

@@ -16,7 +16,7 @@ use crate::{
             watchdog,
         },
         nodes::node_requests::in_time,
-        services::ServiceState,
+        services::{self, ServiceState},
     },
 };
 use std::{collections::BTreeSet, fs};
@@ -234,14 +234,27 @@ pub(super) fn neuron_problem(neuron: &NeuronRecord, snapshot: &HealthSnapshot) -
 }
 
 /// The problem of a service that neither runs nor has finished.
-pub(super) fn service_problem(service: &ServiceRecord, snapshot: &HealthSnapshot) -> Option<Problem> {
+pub(super) fn service_problem(
+    record: &NetworkRecord,
+    service: &ServiceRecord,
+    snapshot: &HealthSnapshot,
+) -> Option<Problem> {
+    let name = &service.name;
     let (what, verb) = match ServiceState::of(service) {
+        ServiceState::NotStarted if let Some(earlier) = services::awaited(record) => {
+            let sentence = format!(
+                "the service {name} has not started yet, because the network is waiting for {} to listen on port {}",
+                earlier.name, earlier.port
+            );
+            let remedy = snapshot.command(&format!("logs {}", earlier.name));
+            return Some(Problem::lasting(ErrorName::NeuronDown, sentence, remedy));
+        }
+        ServiceState::NotStarted => ("has not started", "restart"),
         ServiceState::Running | ServiceState::Finished => return None,
         ServiceState::Paused => ("is paused", "resume"),
         ServiceState::Killed | ServiceState::Crashed => ("is not running", "restart"),
     };
 
-    let name = &service.name;
     let remedy = snapshot.command(&format!("{verb} {name}"));
     Some(Problem::lasting(ErrorName::NeuronDown, format!("the service {name} {what}"), remedy))
 }
