@@ -136,6 +136,7 @@ for tool in 9 10 11 11.3.0 btcli turbobt older subxt javascript; do
         export NODE_PACKAGES="$cache/javascript"
         clients=testnet/tests/sdk/javascript
         once "$NODE_PACKAGES" "$(cksum < $clients/package-lock.json)" npm_locked "$NODE_PACKAGES" $clients
-        run pytest test_javascript.py ;;
+        command -v faketime >/dev/null || apt_install faketime
+        run pytest test_javascript.py test_clock.py ;;
     esac
 done
