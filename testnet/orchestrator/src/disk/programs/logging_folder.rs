@@ -11,7 +11,7 @@ use std::{
 };
 
 /// The folder for the program of the neuron in `dir`.
-pub(super) fn of(dir: &Path) -> PathBuf {
+pub(crate) fn of(dir: &Path) -> PathBuf {
     Some(NeuronDir::at(dir).logging()).filter(|own| own.is_dir()).unwrap_or_else(|| dir.into())
 }
 
