@@ -1,6 +1,6 @@
 //! The variables that taonet gives to neurons and services: who gets each one, and its value.
 //!
-//! Every start sets them from [`VARIABLES`], `taonet run` sets a part of them, and a value under `env` can name them
+//! Every start sets them from `VARIABLES`, `taonet run` sets a part of them, and a value under `env` can name them
 //! (`variables.rs`). `docs/spec/programs.md` describes them to users. The modules for the proxy, the empty home and the
 //! project's copy also adjust variables that a program inherits.
 

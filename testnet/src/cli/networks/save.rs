@@ -8,7 +8,10 @@ use clap::Args;
 use serde_json::json;
 use std::{path::PathBuf, process::ExitCode};
 use taonet_node::cli::Global;
-use taonet_orchestrator::{disk::isolation, lifecycle::state};
+use taonet_orchestrator::{
+    disk::{NeuronRecord, isolation},
+    lifecycle::state,
+};
 use taonet_support::{
     layout::pastable,
     text::{printable, quoted},
@@ -54,7 +57,7 @@ impl Save {
         value["file"] = json!(file);
         value["left_out"] = json!(left_out);
 
-        let has_programs = record.neurons.iter().any(|neuron| neuron.runs_program());
+        let has_programs = record.neurons.iter().any(NeuronRecord::runs_program);
         Output::from(global).result(&value, || {
             let height = written.height;
             let root = prefix(&written.state_root);
