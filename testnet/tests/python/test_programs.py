@@ -172,7 +172,7 @@ def test_a_restart_does_not_take_the_old_program_for_the_new_one(taonet, subnet)
 
 
 def test_a_miner_that_is_added_with_the_command_of_another_gets_the_same_type_of_key(taonet):
-    command = "basename $TAONET_KEY_FILE; taonet axon set --ip 127.0.0.1 --port 9 --no-wait -u 1; exec sleep 600"
+    command = "basename $TAONET_KEY_FILE; taonet axon set 1 --ip 127.0.0.1 --port 9 --no-wait; exec sleep 600"
     miners = [{"name": "first", "sdk": True, "command": command}]
     net = taonet.up({"network": {"authorities": 1}, "subnet": [{"name": "s", "miners": miners}]})
 

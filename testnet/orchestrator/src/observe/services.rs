@@ -104,7 +104,7 @@ pub(crate) fn report<'r>(services: impl IntoIterator<Item = &'r ServiceRecord>) 
             state @ (ServiceState::Killed | ServiceState::Paused) => {
                 text += &format!("\n  the service {name} has been {}", state.name());
             }
-            ServiceState::Running if answering_address(*port).is_some_and(|address| ip.is_ipv6()) => {
+            ServiceState::Running if answering_address(*port).is_some_and(|ip| ip.is_ipv6()) => {
                 text += &format!(
                     "\n  the service {name} listens only on [::1]:{port}, so call it localhost, and not 127.0.0.1"
                 );

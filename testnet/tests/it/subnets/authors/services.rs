@@ -258,14 +258,14 @@ fn exhaustive_a_log_is_rotated_again_after_a_failure() {
 
 #[test]
 fn each_network_has_its_own_compose_project() {
-    let projects = [(); 2].map(|()| {
-        let home = Home::new();
-        let file = project(&home, &service("db", "echo $COMPOSE_PROJECT_NAME >>$EVENTS"));
+    let homes = [Home::new(), Home::new()];
+    let projects = homes.each_ref().map(|home| {
+        let file = project(home, &service("db", "echo $COMPOSE_PROJECT_NAME >>$EVENTS"));
         let mut up = Command::new(TAONET);
         up.args(["up", "-d", "--no-sync", "--sdk-port", "0", "--name", "lab", "--setup", &file]);
         let started = up.env("TAONET_HOME", home.0.path()).env("COMPOSE_PROJECT_NAME", "mine").output();
         assert!(started.expect("taonet runs").status.success());
-        events(&home)
+        events(home)
     });
     assert!(projects[0].starts_with("taonet-lab-") && projects[0] != projects[1], "{projects:?}");
 }
