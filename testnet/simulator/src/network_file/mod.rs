@@ -83,7 +83,7 @@ pub struct NetworkSpec {
     /// The real files and folders that isolated programs may read and change, such as `["data", "~/.netrc"]`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub share: Vec<String>,
-    /// Variables for all your programs, such as `{ API = "http://127.0.0.1:${api.port}" }`.
+    /// Variables for all your programs, such as `{ API = "http://localhost:${api.port}" }`.
     #[serde(skip_serializing_if = "Env::is_empty")]
     pub env: Env,
     /// How long a program may take to get ready, such as `"5min"`; by default a minute. `TAONET_NEURON_TIMEOUT` wins.
