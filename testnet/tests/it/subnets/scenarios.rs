@@ -192,9 +192,11 @@ fn the_title_of_a_quirk_says_whether_it_holds_under_each_newer_runtime() {
     let quirks = Vec::from_iter(all.iter().filter(|one| text(one, "group").starts_with("Quirks")));
     assert_eq!(quirks.len(), 9);
 
+    let bundle = home.0.path().join("bundle").display().to_string();
     for quirk in quirks {
+        let name = text(quirk, "name");
         for runtime in ["495", "608"] {
-            let run = home.taonet(&["scenario", "run", text(quirk, "name"), "--runtime", runtime]);
+            let run = home.taonet(&["scenario", "run", name, "--runtime", runtime, "--bundle", &bundle]);
             assert_eq!(run.status.success(), text(quirk, "group").contains(runtime), "{runtime}: {quirk}");
         }
     }
