@@ -87,7 +87,12 @@ impl<'a> Replay<'a> {
         let run = |mechanism, part| match only {
             Some(only) if only != mechanism => {
                 let nothing = vec![0; subnet.neurons.len()];
-                Output { server_emission: nothing.clone(), validator_emission: nothing, ..Output::default() }
+                Output {
+                    exact_incentive: vec![I32F32::ZERO; nothing.len()],
+                    server_emission: nothing.clone(),
+                    validator_emission: nothing,
+                    ..Output::default()
+                }
             }
             _ => self.yuma(mechanism, part, &mut ()),
         };

@@ -284,11 +284,11 @@ fn a_stake_shows_what_a_sale_brings_and_what_changed_it() {
 fn prices_are_shown_before_and_after_and_explain_the_balance() {
     let net = Net::new();
     let balance = || number(&net.json("wallet balance //Dave"), "balance");
+    net.says("wallet swap-coldkey execute //heir -k //Dave --dry-run", &["for a price of"]);
     for command in [
         "subnets register -u 1 -H //x",
         "subnets create -H //y",
         "wallet swap-hotkey -H //x --new-hotkey //z",
-        "wallet swap-coldkey announce //heir",
     ] {
         net.says(&format!("{command} -k //Dave --dry-run"), &["for a price of"]);
         let before = balance();
@@ -450,7 +450,6 @@ fn a_rate_limit_names_its_parameter_and_the_blocks_to_wait() {
     for (limit, setting, command) in [
         ("weights_set_rate_limit", "10 -u 1", "weights set -u 1 -k val-a --uids m1 --weights 1"),
         ("serving_rate_limit", "10 -u 1", "axon set -u 1 -k m1 --ip 127.0.0.1 --port 80"),
-        ("set_children_rate_limit", "10", "stake child set -u 1 -H val-a --children m1 --proportions .5"),
         ("owner_hyperparam_rate_limit", "2", "hparams set immunity_period 7 -u 2 -k //Eve"),
         ("network_rate_limit", "10", "subnets create -k //Dave -H //d"),
     ] {
@@ -461,6 +460,14 @@ fn a_rate_limit_names_its_parameter_and_the_blocks_to_wait() {
         net.run(&format!("dev mine 1; {command}"));
         net.refuses(command, &["Wait ", limit]);
     }
+}
+
+#[test]
+fn the_rate_limit_of_child_keys_is_named_under_runtime_495() {
+    let net = Net::with(&["--runtime", "495"]);
+    let command = "stake child set -u 1 -H val-a --children m1 --proportions .5";
+    net.run(&format!("dev set-param set_children_rate_limit 10; {command}"));
+    net.refuses(command, &["Wait ", "The limit is set_children_rate_limit ("]);
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn each_dissolution_has_its_payment_and_says_whether_the_pool_had_a_claim() {
             &format!("received {:.4} τ", first as f64 / 1e9),
             "The pool's own alpha claimed a share too",
             "from the genesis the pool's own alpha claims no share",
-            "τ was recycled",
+            "τ was burned",
         ],
     );
 

@@ -29,8 +29,9 @@ fn exact_amounts_and_checks_appear_only_with_formulas() {
     ] {
         let text = net.says(&format!("explain {topic}"), &[]);
 
-        // With a rounded `tao_weight`, a reader could not check a large stake weight.
-        assert_eq!(most_decimals(&text.replace("5.267697439 %", "")), Some(4), "{text}");
+        // With a rounded `tao_weight`, a reader could not check a large stake weight. Fees are always exact.
+        let rounded = text.replace("5.267697439 %", "").replace("a fee of 0.00075 τ", "");
+        assert_eq!(most_decimals(&rounded), Some(4), "{text}");
         assert!(["dust", "state entries", "131,070"].iter().all(|word| !text.contains(word)), "{text}");
     }
 

@@ -64,7 +64,7 @@ fn too_large_a_move_is_limited_under_runtime_425() {
 }
 
 #[test]
-fn swaps_say_what_stays_with_the_old_key_and_what_cannot_be_finished() {
+fn swaps_say_what_stays_with_the_old_key() {
     let net = Net::new();
     net.says("wallet associate-hotkey -k //Bob -H val-b", &["nothing changed: val-b belongs to //Ferdie"]);
     net.run("wallet transfer --to val-b.hot --amount 2");
@@ -72,6 +72,13 @@ fn swaps_say_what_stays_with_the_old_key_and_what_cannot_be_finished() {
         "wallet swap-hotkey -k //Ferdie -H val-b --new-hotkey //next -u 1 --keep-stake",
         &["the old key val-b keeps", "the stake delegated to it on subnets", "its own balance of"],
     );
+    net.run("proxy add //Eve -k //Dave --type any");
+    net.says("wallet swap-coldkey execute //fresh -k //Dave", &["the old key //Dave keeps", "proxies (1)"]);
+}
+
+#[test]
+fn an_announcement_says_what_cannot_be_finished_under_runtime_495() {
+    let net = Net::with(&["--runtime", "495"]);
     net.refuses(
         "wallet swap-coldkey announce val-a.hot -k //Bob",
         &["is a hotkey", "has no TAO for the fee"],

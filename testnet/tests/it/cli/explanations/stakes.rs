@@ -26,9 +26,10 @@ fn new_liquidity_has_its_own_line_even_after_the_state_of_the_purchase_is_pruned
         assert_eq!(PARTS.iter().map(|part| signed(&held, part)).sum::<i64>(), signed(&held, "gain"));
         assert!(signed(&held, "from_depth") > 10_000_000_000, "{held}");
 
-        // Nobody else has traded, so the sale undoes what the purchase did to the price.
+        // Nobody else has traded, so the sale undoes what the purchase did to the price. It also sells the rewards.
         let price = signed(&held, "from_price");
-        assert!((price + signed(&held, "from_selling")).abs() < price / 20, "{held}");
+        let tolerance = signed(&held, "from_rewards") + price / 100;
+        assert!((price + signed(&held, "from_selling")).abs() < tolerance, "{held}");
 
         let per_day = &held["per_day"];
         assert_eq!(number(per_day, "tao"), number(&held, "from_rewards") * 7_200 / number(per_day, "blocks"));
