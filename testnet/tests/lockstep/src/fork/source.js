@@ -53,7 +53,7 @@ export function buildSource(executor) {
 }
 
 /**
- * The runtime's own genesis has no sudo key, a closed root, and no TAO in any account, not even for subnet 1's pool.
+ * The runtime's own genesis has no sudo key, a closed root, and no TAO, not even in subnet 1's account.
  * @param {RealChain} chain
  */
 function completeGenesis(chain) {
@@ -132,10 +132,10 @@ function* diversify(world) {
  * @param {any[][]} gamma slots with their parts
  */
 function setSplit(netuid, burn, recycle, gamma) {
-  const parts = { Burn: burn, Recycle: recycle, Owner: part(1_200_000_000n), Validator: part(4_400_000_005n) };
-  const slots = Object.entries(parts);
-  const rest = [...slots, ...gamma].reduce((rest, [, share]) => rest - share, U64_MAX);
-  return call("AdminUtils.sudo_set_subnet_emission_weights_v2", netuid, [...slots, ["Miner", rest], ...gamma]);
+  const paid = { Owner: part(1_200_000_000n), Validator: part(4_400_000_005n) };
+  const slots = Object.entries({ Burn: burn, Recycle: recycle, ...paid });
+  const miners = ["Miner", [...slots, ...gamma].reduce((rest, [, share]) => rest - share, U64_MAX)];
+  return call("AdminUtils.sudo_set_subnet_emission_weights_v2", netuid, [...slots, miners, ...gamma]);
 }
 
 /**
