@@ -24,8 +24,12 @@ HANG_UP = object()
 
 @pytest.fixture(scope="module")
 def source(start):
-    """A network of runtime 495 with something in every kind of storage that a fork reads."""
-    network = start("--runtime", "495", "--bare", "--nodes", "1", "--blocks", "instant")
+    return busy(start, 608)
+
+
+def busy(start, runtime):
+    """A network with something in every kind of storage that a fork reads."""
+    network = start("--runtime", str(runtime), "--bare", "--nodes", "1", "--blocks", "instant")
     for command in [
         "dev set-param 1 collateral_lock_share 30000",
         "subnets register -k //Eve -H //newcomer -u 1",
@@ -301,7 +305,7 @@ def test_a_download_outlasts_a_page_cut_short_and_further_failures(source, part)
     source.taonet("dev mine 1")
     second, _ = stopped(source, "fork", signal.SIGKILL)
     assert set(first.pop()) & set(second[1]), "the page that was cut is read again"
-    with gateway(source, other_runtime(495, lambda _: b"no metadata")) as url:
+    with gateway(source, other_runtime(608, lambda _: b"no metadata")) as url:
         assert str(part) in fork(source, url).stderr
 
     def answer(request, forward):
@@ -330,7 +334,8 @@ def test_a_download_outlasts_the_size_limit(source, part):
     assert "returned more data" in said and f"Unless you delete {part}" in said and part.stat().st_size > size
 
 
-def test_the_items_of_a_fork_have_the_types_of_the_public_network(source):
+def test_the_items_of_a_fork_have_the_types_of_the_public_network(start):
+    source = busy(start, 495)
     recorded = json.loads((Path(sys.prefix) / "golden.json").read_text())
     public = bytes.fromhex(recorded["metadata"]["v15_hex"][2:])
     version = recorded["network"]["spec_version"]
@@ -344,8 +349,7 @@ def test_the_items_of_a_fork_have_the_types_of_the_public_network(source):
         assert genesis["fork"][part] == direct["fork"][part] != []
 
 
-def test_a_newer_runtime_is_named_with_what_is_not_modelled(start):
-    source = start("--runtime", "608", "--bare", "--nodes", "1", "--blocks", "instant")
+def test_a_newer_runtime_is_named_with_what_is_not_modelled(source):
     newer = other_runtime(999, lambda metadata: renamed(metadata, "SubnetVolume", "SubnetTariff"))
     with gateway(source, newer) as url:
         genesis, warnings = forked(source, url)
@@ -370,7 +374,7 @@ def test_an_item_that_is_missing_or_different_is_an_error(source, renames, says)
             metadata = renamed(metadata, old, new)
         return metadata
 
-    with gateway(source, other_runtime(495, change)) as url:
+    with gateway(source, other_runtime(608, change)) as url:
         done = fork(source, url)
     assert (done.returncode, done.stdout) == (1, "") and says in done.stderr, done.stderr
 

@@ -40,7 +40,7 @@ def started(start, tmp_path):
     """Starts a source whose validators have set weights. Its next epoch is in block 10."""
     networks = []
 
-    def started(runtime=495, network="", subnet=""):
+    def started(runtime=608, network="", subnet=""):
         networks.append(begin(start, tmp_path, runtime, network, subnet))
         return networks[-1]
 
@@ -49,7 +49,7 @@ def started(start, tmp_path):
         network.run("taonet", "kill", "all")
 
 
-def begin(start, folder, runtime=495, network="", subnet=""):
+def begin(start, folder, runtime=608, network="", subnet=""):
     file = folder / "source.toml"
     file.write_text(FILE.format(runtime=runtime, network=network, subnet=subnet))
     source = start("--setup", str(file), "--bare", "--blocks", "instant", "--sdk-port", "0")
@@ -71,7 +71,7 @@ def key(source):
     """Gives the raw key of an item."""
     with connect(source.url, max_size=None) as node:
         node.send(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "state_getMetadata", "params": []}))
-        codec = Runtime(bytes.fromhex(json.loads(node.recv())["result"][2:]), 495, 1)
+        codec = Runtime(bytes.fromhex(json.loads(node.recv())["result"][2:]), 608, 1)
     return lambda item, *parts: "0x" + codec.storage_key(*place(item), list(parts)).hex()
 
 
@@ -139,8 +139,9 @@ def test_a_fork_equals_its_source(source):
     ("runtime", "subnet"),
     [
         (425, "yuma3_enabled = false"),
-        (495, 'epoch_consensus = "null"'),
-        (495, 'mechanism_count = 2, max_allowed_uids = 64, liquid_alpha_enabled = true, split_burn = "5%"'),
+        (495, 'split_burn = "5%"'),
+        (608, 'epoch_consensus = "null"'),
+        (608, 'mechanism_count = 2, max_allowed_uids = 64, liquid_alpha_enabled = true, split_burn = "5%"'),
     ],
 )
 def test_other_sound_sources_are_equal_too(started, runtime, subnet):
@@ -174,7 +175,7 @@ def test_a_source_with_another_rule_is_noticed(started):
 def test_a_source_that_does_not_follow_its_state_is_noticed(source, key, item, value, expected):
     """To the fork, such a source has other rules."""
     raw = key(item) if item in ("TaoWeight", "TotalIssuance") else key(item, 1)
-    with gateway(source, changing({raw: lambda _: value}, answer=other_runtime(497))) as url:
+    with gateway(source, changing({raw: lambda _: value}, answer=other_runtime(608))) as url:
         result, text = check(source, url=url), fork(source, "--check", url=url).stdout
     assert result["verdict"] == "different" and expected in differing(result)
     assert "a rule that taonet omits" in result["causes"][-1] and "runtime" not in " ".join(result["causes"])
@@ -183,10 +184,12 @@ def test_a_source_that_does_not_follow_its_state_is_noticed(source, key, item, v
     assert sizes == sorted(sizes, reverse=True) and f"{largest[0]['source']:,}" in text and "are equal" not in text
 
 
-def test_one_unit_is_a_difference_and_another_runtime_is_named(source, key):
+def test_one_unit_is_a_difference_and_another_runtime_is_named(started, key):
     def last_byte_but_one(value):
         return value[:-4] + f"{int(value[-4:-2], 16) ^ 1:02x}" + value[-2:]
 
+    source = started(495)
+    source.taonet("dev warp --epochs 2 -u 1")
     newer = other_runtime(601, lambda metadata: renamed(metadata, "SubnetTaoFlow", "SubnetTariffs"))
     with gateway(source, changing({key("Incentive", 1): last_byte_but_one}, hash_of(source, 20), newer)) as url:
         result = check(source, url=url)
@@ -195,17 +198,16 @@ def test_one_unit_is_a_difference_and_another_runtime_is_named(source, key):
     assert "another runtime (601)" in result["causes"][0] and "SubnetTariffs" in result["causes"][1]
 
 
-def test_a_newer_runtime_is_named_beside_the_newest_that_taonet_knows(start, key):
-    source = start("--runtime", "608", "--bare", "--nodes", "1", "--blocks", "instant")
-    source.taonet("dev mine 23")
+def test_a_newer_runtime_is_named_beside_the_newest_that_taonet_knows(source, key):
     no_incentives = changing({key("Incentive", 1): lambda _: "0x04ffff"}, hash_of(source, 20), other_runtime(999))
     with gateway(source, no_incentives) as url:
-        cause = check(source, url=url)["causes"][0]
+        cause, text = check(source, url=url)["causes"][0], fork(source, "--check", url=url).stdout
     assert "a newer runtime (999)" in cause and "608, the newest that taonet knows" in cause
+    assert "999 in the source, 608 in the fork" in text and "update" not in text.lower()
 
 
 def test_what_the_source_lacks_is_not_called_equal(source, key):
-    lacking = other_runtime(495, lambda metadata: renamed(metadata, "SubnetTaoInEmission", "SubnetTaoInFormerly"))
+    lacking = other_runtime(608, lambda metadata: renamed(metadata, "SubnetTaoInEmission", "SubnetTaoInFormerly"))
     with gateway(source, changing({key("Dividends", 1): lambda _: None}, hash_of(source, 20), lacking)) as url:
         result, text = check(source, url=url), " ".join(fork(source, "--check", url=url).stdout.split())
     assert (result["verdict"], len(result["not_compared"])) == ("unknown", 2), result
@@ -231,10 +233,10 @@ def incentives(source):
     ("runtime", "subnet", "mechanism", "meanwhile"),
     [
         (425, "", 0, ""),
-        (495, 'epoch_consensus = "null"', 0, ""),
-        (495, "mechanism_count = 2, max_allowed_uids = 64", 1, ""),
-        (495, "reveal_period = 2", 0, "dev warp --epochs 1 -u 1"),
-        (495, "", 0, "dev set-param 1 commit_reveal_enabled false"),
+        (608, 'epoch_consensus = "null"', 0, ""),
+        (608, "mechanism_count = 2, max_allowed_uids = 64", 1, ""),
+        (608, "reveal_period = 2", 0, "dev warp --epochs 1 -u 1"),
+        (608, "", 0, "dev set-param 1 commit_reveal_enabled false"),
     ],
 )
 def test_weights_that_the_epochs_block_reveals_are_replayed(started, runtime, subnet, mechanism, meanwhile):
@@ -251,7 +253,7 @@ def test_weights_that_the_epochs_block_reveals_are_replayed(started, runtime, su
 
 
 def test_commits_are_read_with_the_types_of_the_public_network(started):
-    source = started(network=EARLY)
+    source = started(495, EARLY)
     source.taonet("dev set-param 1 commit_reveal_enabled true")
     source.taonet("weights commit -u 1 --uids 2,3,4 --weights 1,1,1 -k small")
     source.taonet("weights set 1 --uids 2,3,4 --weights 9,1,1 -k large")
@@ -307,7 +309,7 @@ def test_a_newcomer_hides_no_other_rule(started, key):
     source.taonet("subnets register -u 1 -k eve -H //new")
     source.taonet("dev warp --epochs 1 -u 1")
     assert check(source)["verdict"] == "equal"
-    with gateway(source, changing({key("Yuma3On", 1): lambda _: "0x00"}, answer=other_runtime(495))) as url:
+    with gateway(source, changing({key("Yuma3On", 1): lambda _: "0x00"}, answer=other_runtime(608))) as url:
         result = check(source, url=url)
     [cause] = result["causes"]
     assert "bonds" in differing(result) and "incentives" not in differing(result) and "a rule that" in cause
@@ -323,10 +325,10 @@ def test_a_newcomer_hides_no_other_rule(started, key):
         ("Yuma3On", ("BondsMovingAverage", 2), None, None),
         # These can change what differs, or a part of it.
         (None, ("BondsMovingAverage", 1), "Subnet 1: bonds_moving_average", None),
-        (None, ("MinerBurned", 2), "Subnet 2: MinerBurned", None),
+        (None, ("SubnetMovingPrice", 2), "Subnet 2: SubnetMovingPrice", None),
         ("PendingServerEmission", ("Swap.SwapBalancer", 2), "Subnet 2: the quote_weight", "emission of neurons."),
         ("Kappa", ("BondsMovingAverage", 1), "Subnet 1: bonds_moving_average", "incentives."),
-        ("Yuma3On", ("MinerBurned", 2), "Subnet 2: MinerBurned", "dividends, bonds."),
+        ("Yuma3On", ("SubnetMovingPrice", 2), "Subnet 2: SubnetMovingPrice", "dividends, bonds."),
     ],
 )
 def test_a_clamped_value_is_named_only_for_what_it_can_change(source, key, rule, odd, named, unexplained):
@@ -355,12 +357,17 @@ def test_bonds_that_a_transaction_has_reset_are_not_compared_and_hide_no_other_r
     assert "bonds" in differing(result) and len(result["causes"]) == 1, result
 
 
-@pytest.mark.parametrize(("burn", "change", "is_named"), [(5, 1, True), (5, 1000, False), (0, 1, False)])
-def test_a_rounding_is_named_only_for_a_small_difference_under_another_split(started, key, burn, change, is_named):
+@pytest.mark.parametrize(
+    ("runtime", "burn", "change", "is_named"),
+    [(495, 5, 1, True), (495, 5, 1000, False), (495, 0, 1, False), (608, 5, 1, False)],
+)
+def test_a_rounding_is_named_only_for_a_small_difference_under_another_split_of_495(
+    started, key, runtime, burn, change, is_named
+):
     def last_raised(value):
         return value[:-16] + (int.from_bytes(bytes.fromhex(value[-16:]), "little") + change).to_bytes(8, "little").hex()
 
-    source = started(subnet=f'split_burn = "{burn}%"' if burn else "")
+    source = started(runtime, subnet=f'split_burn = "{burn}%"' if burn else "")
     source.taonet("dev warp --epochs 1 -u 1")
     with gateway(source, changing({key("Emission", 1): last_raised}, hash_of(source, 10))) as url:
         result = check(source, url=url)
@@ -431,7 +438,8 @@ def test_an_interrupted_download_continues_only_for_its_block(source):
 
 
 @pytest.mark.parametrize(("version", "is_warned"), [(494, True), (496, False), (498, False), (499, True)])
-def test_runtimes_with_the_same_rules_get_no_warning(source, version, is_warned):
+def test_runtimes_with_the_same_rules_get_no_warning(started, version, is_warned):
+    source = started(495)
     with gateway(source, other_runtime(version)) as url:
         done = fork(source, url=url)
     assert (done.returncode, "warning" in done.stderr) == (0, is_warned), done.stderr
@@ -446,7 +454,9 @@ def test_runtimes_with_the_same_rules_get_no_warning(source, version, is_warned)
         [WHOLE // 5, WHOLE // 10, WHOLE // 100, WHOLE * 15 // 100, WHOLE * 34 // 100],
     ],
 )
-def test_nobody_gets_the_part_of_a_split_that_is_not_modelled(source, key, start, tmp_path, parts):
+def test_nobody_gets_the_part_of_a_split_that_is_not_modelled(started, key, start, tmp_path, parts):
+    # This runtime limits what a split burns, and its stored emission follows the split.
+    source = started(495)
     stored = "0x14" + b"".join(part.to_bytes(8, "little") for part in parts).hex()
     with gateway(source, changing({key("SubnetEmissionWeights", 1): lambda _: stored})) as url:
         done = fork(source, url=url)

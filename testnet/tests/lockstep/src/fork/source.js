@@ -83,10 +83,10 @@ function* diversify(world) {
 
   yield [sudo("AdminUtils.sudo_set_admin_freeze_window", 0), by(founder, "register_network", miners[0])];
   yield [asRoot(...quickening(YOUNG)), by(founder, "start_call", YOUNG)];
-  for (const hotkey of [first, second, miners[1], miners[2]]) {
+  for (const hotkey of [...validators, miners[1], miners[2]]) {
     yield [by(ownerOf(hotkey), "burned_register", YOUNG, hotkey)];
   }
-  yield [first, second].map((hotkey) => by(ownerOf(hotkey), "add_stake", hotkey, YOUNG, 300n * TAO));
+  yield validators.map((hotkey) => by(ownerOf(hotkey), "add_stake", hotkey, YOUNG, 300n * TAO));
 
   const gamma = [{ Gamma: BUSY }, part(500_000_004n)];
   yield [
@@ -116,7 +116,7 @@ function* diversify(world) {
     yield vote(world, BUSY, 0, validators);
     yield vote(world, BUSY, 1, validators);
     yield vote(world, WITH_GAMMA, 0, validators);
-    yield vote(world, YOUNG, 0, [first, second]);
+    yield vote(world, YOUNG, 0, validators);
   }
   yield* AN_EPOCH;
 
