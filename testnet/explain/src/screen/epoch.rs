@@ -227,7 +227,13 @@ fn shared(epoch: &Epoch, shared: &ChildDividends, tokens: fn(u64) -> String) -> 
     let paid = |name: &str, part| tokens(epoch.paid_for_part(name, part));
     let parents: Vec<String> =
         shared.parents.iter().map(|(name, part)| format!("{} α to {name}", paid(name, *part))).collect();
-    let recycled = (shared.recycled > 0).then(|| format!("; ck_burn recycles {} α", tokens(shared.recycled)));
+    // If the recycled alpha is among the payments, `shared.recycled` is only a proportion, and `paid` gives the sum.
+    let part = if epoch.sums.recycled_beside > 0 {
+        format!("{} α", tokens(shared.recycled))
+    } else {
+        "a part".into()
+    };
+    let recycled = (shared.recycled > 0).then(|| format!("; ck_burn recycles {part}"));
     let name = &shared.name;
     let kept = paid(name, shared.kept);
     let recycled = recycled.unwrap_or_default();

@@ -125,5 +125,9 @@ fn dividends_follow_the_owners_split_and_unearned_alpha_is_not_called_withheld()
     net.run(
         "stake add -u 1 -k //Bob -H //new --amount 500; root register -k //Bob -H //new; dev warp --epochs 3",
     );
-    assert!(!net.says("explain epoch", &["or ck_burn took it"]).contains("withheld from the owner"));
+    let recycled = number(&net.json("explain epoch")["sums"], "withheld") as f64 / 1e9;
+    let sum = format!("{recycled:.4} α was recycled");
+    assert!(
+        !net.says("explain epoch", &[&sum, "ck_burn recycles a part"]).contains("withheld from the owner")
+    );
 }
