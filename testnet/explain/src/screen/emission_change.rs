@@ -74,11 +74,11 @@ fn because(cause: &Cause, earlier: &Standing, later: &Standing) -> String {
         Kind::Pool => {
             let factor = |name: &str, of: fn(&Standing) -> Option<f64>| {
                 let shown = |at: &Standing| percent(of(at).unwrap_or(1.0));
-                (of(earlier) != of(later)).then(|| format!("{name} {}", went(&shown)))
+                (shown(earlier) != shown(later)).then(|| format!(", whose {name} {}", went(&shown)))
             };
             let factors = [factor("depth", |at| at.pool.depth), factor("maturity", |at| at.pool.mature)];
             let factors = Vec::from_iter(factors.into_iter().flatten());
-            format!("its pool, whose {}", factors.join(", and whose "))
+            format!("its pool{}", factors.concat())
         }
         Kind::OtherPools => "the depth and the maturity of the other pools".to_owned(),
         Kind::Withheld => format!(
