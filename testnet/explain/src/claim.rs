@@ -58,9 +58,9 @@ fn fee(state: &dyn StateRead, coldkey: &AccountId, subnets: BTreeSet<u16>) -> u6
     fees::due(state, &settings, &body).saturating_add(for_entries).units()
 }
 
-/// Whether an event reports a claim of `coldkey`.
+/// Whether an event reports a claim that has paid `coldkey` from a basket.
 pub fn is_claim_of(event: &Event, coldkey: &AccountId) -> bool {
-    matches!(event, Event::RootClaimed { coldkey: claimant, .. } if claimant == coldkey)
+    matches!(event, Event::BasketClaimed { coldkey: claimant, .. } if claimant == coldkey)
 }
 
 /// The fees of a block's transactions with which `coldkey` has claimed. A proxy pays its own fee, so that is left out.

@@ -16,7 +16,7 @@ use taonet_chain::ledger::subnets::ROOT;
 use taonet_subnets::amount::RAO_PER_TAO;
 
 /// The decimals of a rounded amount.
-const DECIMALS: u32 = 4;
+pub(crate) const DECIMALS: u32 = 4;
 /// The smallest amount that has a digit within those decimals.
 const MIN_ROUNDED: u64 = RAO_PER_TAO / 10_u64.pow(DECIMALS);
 /// A lower price gets two more decimals. It would otherwise have fewer than three significant digits.

@@ -7,19 +7,17 @@
 //!    orders if it is too large for one.
 //! 3. The gain is `sale + received - paid`. It is split by cause into the fields of [`Position`] that begin with
 //!    `from_`. On root, the fees of claims count too. Other transaction fees do not.
-//! 4. The rewards per day are an average since the coldkey's first trade on the subnet.
 //!
 //! `stake` needs the events in the order in which the chain emitted them, because it reads some of them together with
 //! their neighbours. `EVENTS` tells the caller which kinds to fetch. To handle another event here, add it there too.
 
+mod daily;
 mod depth;
 
+pub use daily::{BLOCKS_PER_DAY, DailyRewards};
 pub use depth::Depth;
 
-use super::{
-    Names, baskets,
-    worth::{if_sold, sell_all},
-};
+use super::{Names, worth::sell_all};
 use serde::Serialize;
 use std::{cmp::Reverse, collections::BTreeSet};
 use taonet_chain::{
@@ -32,7 +30,7 @@ use taonet_chain::{
 use taonet_subnets::{amount::Alpha, pool::Pool};
 
 /// The variant indices of the events that [`stake`] reads.
-pub const EVENTS: [u8; 11] = [
+pub const EVENTS: [u8; 13] = [
     EventKind::StakeAdded.number(),
     EventKind::StakeRemoved.number(),
     EventKind::StakeMoved.number(),
@@ -44,10 +42,9 @@ pub const EVENTS: [u8; 11] = [
     EventKind::PaymentCollected.number(),
     EventKind::StakeAndHotkeyTransferred.number(),
     EventKind::BasketStakedIn.number(),
+    EventKind::BasketClaimed.number(),
+    EventKind::EpochRan.number(),
 ];
-
-/// The blocks of a day on mainnet.
-pub const BLOCKS_PER_DAY: u64 = 7_200;
 
 /// How many of the largest trades of other coldkeys are listed.
 const NAMED_TRADES: usize = 3;
@@ -55,8 +52,6 @@ const NAMED_TRADES: usize = 3;
 /// What is known of the chain's past.
 #[derive(Clone, Copy)]
 pub struct History<'a> {
-    /// The last block.
-    pub height: u64,
     /// The genesis, if `events` reach back to it.
     pub genesis: Option<Start<'a>>,
     /// The [`EVENTS`] with their blocks, oldest first.
@@ -96,6 +91,8 @@ pub struct Position {
     pub netuid: u16,
     /// The name of the subnet.
     pub name: String,
+    /// Whether the coldkey owns the subnet, so that its rewards include the owner's cut.
+    pub is_owner: bool,
     /// The name of each hotkey, and the alpha that is staked with it.
     pub hotkeys: Vec<(String, u64)>,
     /// The trades of the coldkey, oldest first. Stake that existed at genesis appears as [`Kind::Received`].
@@ -136,7 +133,7 @@ pub struct Position {
     pub depth: Option<Depth>,
     /// On root, the loss from the fees of claims.
     pub from_claim_fees: i64,
-    /// The rewards of a day. `None` if nothing is staked, no block has passed, or the rewards are unknown.
+    /// The rewards of a day. `None` if nothing is staked, no epoch has paid it yet, or the rewards are unknown.
     pub per_day: Option<DailyRewards>,
     /// The TAO that other coldkeys have spent on alpha since this coldkey's first trade.
     pub others_bought: u64,
@@ -144,16 +141,6 @@ pub struct Position {
     pub others_sold: u64,
     /// The largest trades of other coldkeys in that period.
     pub largest: Vec<StakeChange>,
-}
-
-/// The rewards of a stake in [`BLOCKS_PER_DAY`] blocks, at their average rate so far.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct DailyRewards {
-    /// The number of blocks over which the rate was measured.
-    pub blocks: u64,
-    /// The value of the rewards at the current price, in rao. On root, this includes the unclaimed dividends.
-    pub tao: u64,
 }
 
 /// A change of a stake.
@@ -239,14 +226,15 @@ pub fn stake(state: &dyn StateRead, history: &History<'_>, coldkey: &AccountId, 
         let held = held.iter().filter(|stake| stake.netuid == netuid);
         let hotkeys = held.map(|stake| (names.of(&stake.hotkey), stake.alpha.units())).collect();
         let name = identities::subnet_name(state, netuid);
-        let mut position = Position { netuid, name, hotkeys, ..Position::default() };
+        let is_owner = subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner == Some(*coldkey));
+        let mut position = Position { netuid, name, is_owner, hotkeys, ..Position::default() };
         position.add_trades(&trades, coldkey, names);
         position.add_values(state);
         if netuid == subnets::ROOT {
             position.from_claim_fees = difference(0, history.claim_fees);
             position.gain = position.gain.saturating_add(position.from_claim_fees);
         }
-        position.per_day = position.daily_rewards(state, history, coldkey);
+        position.per_day = daily::daily_rewards(&position, state, history, coldkey);
         position
     };
 
@@ -332,24 +320,6 @@ fn relabel_move(trades: &mut Vec<StakeChange>, from: AccountId, to: AccountId, i
     }
 }
 
-/// The value of a coldkey's unclaimed root dividends. `None` if it has bought shares of a basket, because those cannot
-/// be told from dividends.
-fn unclaimed(state: &dyn StateRead, events: &[(u64, Event)], coldkey: &AccountId) -> Option<u64> {
-    let has_bought = events.iter().any(|(block, event)| match event {
-        Event::BasketStakedIn { coldkey: buyer, .. } => *buyer == key_in_block(events, coldkey, *block),
-        _ => false,
-    });
-    if has_bought {
-        return None;
-    }
-
-    // Only `claim` counts the dividends that wait to enter a basket, but it is 0 below the threshold.
-    let in_baskets = baskets::shares(state, coldkey).into_iter().map(|held| held.value.max(held.claim));
-    let stakes = query::account(state, coldkey).stakes;
-    let without_baskets = stakes.iter().map(|stake| if_sold(state, stake.netuid, stake.claimable.units()));
-    Some(in_baskets.chain(without_baskets).sum())
-}
-
 /// The sum of several trades.
 #[derive(Default)]
 struct Volume {
@@ -424,28 +394,6 @@ impl Position {
         }
     }
 
-    /// Extrapolates the rewards since the first trade to a day.
-    fn daily_rewards(
-        &self,
-        state: &dyn StateRead,
-        history: &History<'_>,
-        coldkey: &AccountId,
-    ) -> Option<DailyRewards> {
-        // Stake from pruned blocks cannot be told from rewards.
-        if history.genesis.is_none() || self.hotkeys.is_empty() {
-            return None;
-        }
-
-        let mut rewards = u64::try_from(self.from_rewards?).ok()?;
-        if self.netuid == subnets::ROOT {
-            rewards = rewards.saturating_add(unclaimed(state, history.events, coldkey)?);
-        }
-
-        let blocks = history.height.checked_sub(self.trades.first()?.block)?;
-        let tao = (u128::from(rewards) * u128::from(BLOCKS_PER_DAY)).checked_div(blocks.into())?;
-        Some(DailyRewards { blocks, tao: tao.try_into().ok()? })
-    }
-
     /// The parts of the gain, in the order of their fields. `None` if one of them overflows.
     fn split_gain(&self, pool: &Pool, held: u64) -> Option<[i64; 4]> {
         let worth = |alpha| i64::try_from(pool.worth(Alpha::new(alpha)).units()).ok();
@@ -486,7 +434,7 @@ mod tests {
         ];
         for (first, second, paid) in table {
             let events = [(1, first), (1, second)];
-            let history = History { height: 1, genesis: None, events: &events, claim_fees: 0 };
+            let history = History { genesis: None, events: &events, claim_fees: 0 };
             let explained = stake(&state, &history, &me, &Names::default());
             assert_eq!(explained.subnets.iter().map(|one| one.paid).sum::<u64>(), paid, "{events:?}");
         }

@@ -196,6 +196,23 @@ pub fn change(earlier: Traced<'_>, later: Traced<'_>, netuid: u16) -> Change {
     let old = Inputs::of(earlier.trace);
     let new = Inputs::of(later.trace);
 
+    let name = identities::subnet_name(later.before, netuid);
+    let earlier = old.standing(earlier, netuid);
+    let later = new.standing(later, netuid);
+
+    // If the subnet takes part in only one of the blocks, nothing else matters.
+    let mut causes = if earlier.takes_part == later.takes_part {
+        effects(&old, &new, netuid)
+    } else {
+        vec![Cause { kind: Kind::Subnets, effect: new.tao(netuid) - old.tao(netuid) }]
+    };
+    causes.retain(|cause| cause.effect != 0);
+    causes.sort_by_key(|cause| Reverse(cause.effect.unsigned_abs()));
+    Change { netuid, name, earlier, later, causes }
+}
+
+/// The effect of each kind of input on a subnet's TAO.
+fn effects(old: &Inputs, new: &Inputs, netuid: u16) -> Vec<Cause> {
     let mut causes = Vec::new();
     let mut inputs = old.without_gate();
     for kind in [
@@ -209,21 +226,12 @@ pub fn change(earlier: Traced<'_>, later: Traced<'_>, netuid: u16) -> Change {
         Kind::Subnets,
     ] {
         let before = inputs.tao(netuid);
-        inputs.take_from(&new, kind, netuid);
+        inputs.take_from(new, kind, netuid);
         causes.push(Cause { kind, effect: inputs.tao(netuid) - before });
     }
 
     let unhalved = Inputs { minted: old.minted, ..new.clone() };
     causes.push(Cause { kind: Kind::Gate, effect: unhalved.gain_at_gate(netuid) - old.gain_at_gate(netuid) });
     causes.push(Cause { kind: Kind::Halving, effect: new.tao(netuid) - unhalved.tao(netuid) });
-
-    causes.retain(|cause| cause.effect != 0);
-    causes.sort_by_key(|cause| Reverse(cause.effect.unsigned_abs()));
-    Change {
-        netuid,
-        name: identities::subnet_name(later.before, netuid),
-        earlier: old.standing(earlier, netuid),
-        later: new.standing(later, netuid),
-        causes,
-    }
+    causes
 }

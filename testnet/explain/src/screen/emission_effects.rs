@@ -14,7 +14,10 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
             format!("the share at which the sum of the largest shares reached {}", percent(gate.quantile))
         }
         rank if usize::from(rank) > gate.subnets.len() => {
-            format!("the smallest share, because there are fewer than {rank} subnets")
+            // The chain skips a share that is so small that the gate's power would overflow for the others.
+            let has_tiny = gate.subnets.iter().any(|subnet| subnet.before < gate.bar / 10.0);
+            let which = if has_tiny { " that is not tiny beside the others" } else { "" };
+            format!("the smallest share{which}, because there are fewer than {rank} subnets")
         }
         rank => format!("the share ranked #{rank}"),
     };

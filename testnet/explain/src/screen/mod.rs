@@ -107,9 +107,15 @@ impl Page {
 
     /// Adds the parts of a sum of TAO, each with its cause. Parts that are rounded to zero are left out.
     fn gains(&mut self, parts: &[(i64, String)]) {
-        let width = parts.iter().map(|(gain, _)| signed(*gain).len()).max().unwrap_or(0);
-        for (gain, cause) in parts.iter().filter(|(gain, _)| signed(*gain) != signed(0)) {
-            let label = format!("{:INDENT$}{:>width$} τ ", "", signed(*gain));
+        self.gains_with(figures::DECIMALS, parts);
+    }
+
+    /// Like [`Page::gains`], with this many decimals.
+    fn gains_with(&mut self, decimals: u32, parts: &[(i64, String)]) {
+        let shown = |gain| signed_with(gain, decimals);
+        let width = parts.iter().map(|(gain, _)| shown(*gain).len()).max().unwrap_or(0);
+        for (gain, cause) in parts.iter().filter(|(gain, _)| shown(*gain) != shown(0)) {
+            let label = format!("{:INDENT$}{:>width$} τ ", "", shown(*gain));
             self.paragraph(&label, label.chars().count(), &format!("from {cause}"));
         }
     }
@@ -180,8 +186,14 @@ impl Page {
 
 /// An amount with its sign. An amount that is rounded to zero gets a plus.
 fn signed(units: i64) -> String {
-    let number = amount(units.unsigned_abs());
-    format!("{}{number}", if units < 0 && number != amount(0) { '-' } else { '+' })
+    signed_with(units, figures::DECIMALS)
+}
+
+/// Like [`signed`], with this many decimals.
+fn signed_with(units: i64, decimals: u32) -> String {
+    let number = figures::with_decimals(units.unsigned_abs(), decimals);
+    let is_negative = units < 0 && number != figures::with_decimals(0, decimals);
+    format!("{}{number}", if is_negative { '-' } else { '+' })
 }
 
 /// Why a young subnet gets little TAO, and what to do about it.

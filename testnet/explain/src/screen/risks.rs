@@ -170,16 +170,18 @@ fn result(page: &mut Page, held: &Position, older: &str) {
     let sum = if held.from_price.is_some() { ", which is the sum of" } else { "" };
     step!(page, " result", "{at_most}{} τ{relative}{sum}", signed(held.gain));
 
-    let depth = held.depth.map(|Depth { since, growth }| {
+    let depth = held.depth.map(|Depth { since, growth, is_taxed }| {
         let (change, impact) = if growth < 0.0 { ("shallower", "more") } else { ("deeper", "less") };
-        format!(
-            "the pool, which is {} {change} than in block {}, so the sale lowers the price {impact}",
-            figures::percent(growth.abs()),
-            grouped(since)
-        )
+        let degree =
+            if growth.abs() < 0.000_05 { "slightly".to_owned() } else { figures::percent(growth.abs()) };
+        let tax = if is_taxed { " after the tax" } else { "" };
+        let since = grouped(since);
+        let state = format!("{degree} {change} than in block {since}{tax}");
+        format!("the pool, which is {state}, so the sale lowers the price {impact}")
     });
+    let cut = if held.is_owner { ", including the owner's cut" } else { "" };
     let parts = [
-        (held.from_rewards, format!("rewards{older}: {} α", signed(held.rewards_alpha))),
+        (held.from_rewards, format!("rewards{cut}{older}: {} α", signed(held.rewards_alpha))),
         (held.from_price, format!("the price, which is {} τ now", figures::price(held.price))),
         (held.from_destroyed, "burned and recycled alpha".to_owned()),
         (held.from_selling, "the sale itself, which lowers the price and pays a fee".to_owned()),
@@ -210,7 +212,7 @@ fn per_day(page: &mut Page, held: &Position) {
     step!(
         page,
         " per day",
-        "{} τ of rewards in {} blocks{unclaimed}, at the average rate of the last {}",
+        "{} τ of rewards in {} blocks{unclaimed}, at the average rate of the {} paid so far",
         rounded(tao),
         grouped(BLOCKS_PER_DAY),
         grouped(blocks)

@@ -8,7 +8,7 @@ use super::{Kind, Position, difference};
 use crate::{figures::ratio, long_decimal, worth::sell_all};
 use serde::Serialize;
 use taonet_chain::{
-    ledger::{pools, subnets},
+    ledger::{pool_tax, pools, subnets},
     state::StateRead,
 };
 use taonet_subnets::{
@@ -24,6 +24,8 @@ pub struct Depth {
     pub since: u64,
     /// By what fraction its TAO has grown, at the same price. Negative if the pool has become shallower.
     pub growth: f64,
+    /// Whether the pool has paid the tax since then.
+    pub is_taxed: bool,
 }
 
 impl Position {
@@ -51,7 +53,8 @@ impl Position {
         if let Some(selling) = self.from_selling.and_then(|selling| selling.checked_sub(gain)) {
             self.from_selling = Some(selling);
             self.from_depth = Some(gain);
-            self.depth = Some(Depth { since, growth });
+            let is_taxed = pool_tax::total(state, self.netuid) > pool_tax::total(earlier, self.netuid);
+            self.depth = Some(Depth { since, growth, is_taxed });
         }
     }
 }

@@ -8,7 +8,10 @@ use crate::cli::{
 use clap::Args;
 use serde_json::json;
 use taonet_api::proto;
-use taonet_chain::{ledger::subnets::ROOT, query};
+use taonet_chain::{
+    ledger::subnets::{self, ROOT},
+    query,
+};
 use taonet_explain::{
     drift::drift,
     emission::{
@@ -28,7 +31,7 @@ pub(super) struct EmissionOptions {
     /// With -u, the earlier block to compare with [default: up to 20 epochs earlier]
     #[arg(long, value_name = "HEIGHT", requires = "netuid")]
     since: Option<u64>,
-    /// Also show the formulas, exact amounts and checks
+    /// Also show the formulas, exact amounts and checks (not with -u)
     #[arg(long, conflicts_with = "netuid")]
     formulas: bool,
 }
@@ -87,7 +90,11 @@ impl Node {
         if since >= self.height || since <= subnet.registered_at {
             let created = subnet.registered_at;
             let message = format!("block {since} is not an earlier block of subnet {netuid}");
-            let hint = format!("Pass a block after {created} and before {} with --since.", self.height);
+            let hint = format!(
+                "Pass --since a block after {created} and before {}. Beyond the last 1,000, it must be one in which \
+                 an epoch ran.",
+                self.height
+            );
             return Err(CliError::new(message, &hint));
         }
 
@@ -107,13 +114,16 @@ impl Node {
         Ok(())
     }
 
-    /// The oldest block that the node can execute again among the epochs that `taonet history` shows. Before the first
-    /// epoch, it is the subnet's first block.
+    /// The oldest block that the node can execute again among the epochs that `taonet history` shows. For a subnet with
+    /// fewer epochs, the first block of its emission is tried first.
     fn block_to_compare(&self, subnet: &proto::Subnet) -> Result<u64, CliError> {
         let epochs = epoch_blocks(&self.client, subnet, USUAL_EPOCHS as usize)?;
-        let others = [subnet.registered_at + 1, self.height - 1];
+        let started =
+            self.read(|state| subnets::state_of(state, subnet.netuid as u16)?.first_emission_block)?;
+        let first = started.filter(|_| epochs.len() < USUAL_EPOCHS as usize);
+        let first = first.map(|block| block.max(subnet.registered_at + 1));
 
-        for block in epochs.into_iter().chain(others) {
+        for block in first.into_iter().chain(epochs).chain([self.height - 1]) {
             let is_between = subnet.registered_at < block && block < self.height;
             if is_between && self.has_state(block - 1)? && self.has_state(block)? {
                 return Ok(block);

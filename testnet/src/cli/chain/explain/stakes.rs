@@ -5,13 +5,7 @@ use crate::cli::{input::keys, output::CliError};
 use serde_json::json;
 use std::collections::BTreeSet;
 use taonet_api::Client;
-use taonet_chain::{
-    AccountId, Event, Genesis,
-    event::EventKind,
-    ledger::{added_params::runtime, params, subnets},
-    memory::MemoryChain,
-    query,
-};
+use taonet_chain::{AccountId, Event, Genesis, ledger::subnets, memory::MemoryChain, query};
 use taonet_explain::{
     self as explain, Record, baskets,
     claim::{self, Claim},
@@ -29,12 +23,7 @@ impl Node {
         let info = self.read(|state| query::account(state, &account))?;
         let coldkey = if info.stakes.is_empty() { info.owner.unwrap_or(account) } else { account };
 
-        // Without baskets, the chain claims for some coldkeys in every block, and those claims cost nothing.
-        let mut numbers = stake::EVENTS.to_vec();
-        if self.read(|state| runtime(state).baskets)? {
-            numbers.push(EventKind::RootClaimed.number());
-        }
-        let (first, events) = self.past_events(&numbers)?;
+        let (first, events) = self.past_events(&stake::EVENTS)?;
 
         // If the events reach back to the first block, the genesis state completes the history.
         let file = Genesis::from_toml(&self.client.ask(Client::genesis)?.toml).map_err(disagreement)?;
@@ -43,11 +32,11 @@ impl Node {
         let genesis = genesis.as_ref().map(|chain| Start { height: file.height, state: &chain.state });
 
         let claim_fees = self.claim_fees(&events, &coldkey)?;
-        let history = History { height: self.height, genesis, events: &events, claim_fees };
+        let history = History { genesis, events: &events, claim_fees };
         let names = self.names.all();
         let mut explained = self.read(|state| stake::stake(state, &history, &coldkey, &names))?;
         for position in &mut explained.subnets {
-            self.add_depth(position, genesis)?;
+            self.add_depth(position, genesis, &events)?;
         }
 
         let state = self.client.state_after(self.height);
@@ -88,7 +77,7 @@ impl Node {
     /// The fees that `coldkey` has paid for the claims among `events`.
     fn claim_fees(&self, events: &[(u64, Event)], coldkey: &AccountId) -> Result<u64, CliError> {
         let key_in = |block| stake::key_in_block(events, coldkey, block);
-        let claims = events.iter().filter(|(_, event)| matches!(event, Event::RootClaimed { .. }));
+        let claims = events.iter().filter(|(_, event)| matches!(event, Event::BasketClaimed { .. }));
         let own = claims.filter(|(block, event)| claim::is_claim_of(event, &key_in(*block)));
 
         let mut fees = 0;
@@ -102,7 +91,12 @@ impl Node {
 
     /// Compares the depth of a position's pool with its depth at the largest purchase. If the node no longer has the
     /// state of that block, the nearest epoch stands in for it. Without either, the position stays as it is.
-    fn add_depth(&self, position: &mut Position, genesis: Option<Start<'_>>) -> Result<(), CliError> {
+    fn add_depth(
+        &self,
+        position: &mut Position,
+        genesis: Option<Start<'_>>,
+        events: &[(u64, Event)],
+    ) -> Result<(), CliError> {
         let Some(purchase) = position.largest_purchase() else { return Ok(()) };
         if let Some(genesis) = genesis.filter(|genesis| genesis.height == purchase) {
             return self.read(|state| position.add_depth(state, genesis.state, purchase));
@@ -111,7 +105,7 @@ impl Node {
         let since = if self.has_state(purchase)? {
             Some(purchase)
         } else {
-            self.nearest_kept_epoch(position.netuid, purchase)?
+            self.nearest_kept_epoch(position.netuid, purchase, events)?
         };
         let Some(since) = since else { return Ok(()) };
 
@@ -120,21 +114,20 @@ impl Node {
         Ok(earlier.finish()?)
     }
 
-    /// The block of a subnet's epoch within one tempo of `block`, if the node has its state.
-    fn nearest_kept_epoch(&self, netuid: u16, block: u64) -> Result<Option<u64>, CliError> {
-        let tempo = u64::from(self.read(|state| params::subnet(state, netuid).tempo)?);
-        let created = self.read(|state| subnets::subnet(state, netuid).map(|subnet| subnet.registered_at))?;
-        let first = block.saturating_sub(tempo).max(created.unwrap_or_default() + 1);
-        let last = (block + tempo).min(self.height);
+    /// The block of the subnet's epoch that is nearest to `block`, if the node has its state.
+    fn nearest_kept_epoch(
+        &self,
+        netuid: u16,
+        block: u64,
+        events: &[(u64, Event)],
+    ) -> Result<Option<u64>, CliError> {
+        let created = self.read(|state| subnets::subnet(state, netuid).unwrap_or_default().registered_at)?;
+        let epochs = events.iter().filter_map(|(epoch, event)| match event {
+            Event::EpochRan { netuid: ran, .. } if *ran == netuid && *epoch > created => Some(*epoch),
+            _ => None,
+        });
 
-        let numbers = [EventKind::EpochRan.number()];
-        let (_, events) = self.client.ask(|client| client.past_events(first..=last, &numbers))?;
-        let own = events
-            .iter()
-            .filter(|(_, event)| matches!(event, Event::EpochRan { netuid: ran, .. } if *ran == netuid));
-        let Some(nearest) = own.map(|(epoch, _)| *epoch).min_by_key(|epoch| epoch.abs_diff(block)) else {
-            return Ok(None);
-        };
+        let Some(nearest) = epochs.min_by_key(|epoch| epoch.abs_diff(block)) else { return Ok(None) };
         Ok(self.has_state(nearest)?.then_some(nearest))
     }
 }

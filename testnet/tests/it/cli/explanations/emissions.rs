@@ -46,7 +46,7 @@ fn a_change_of_a_subnets_tao_has_the_right_cause() {
     let bought =
         net.causes_during("stake add -u text -k //Dave -H val-a --amount 300 -y; dev warp --epochs 9");
     assert!(bought["price"] > large && bought["gate"] > large && !bought.contains_key("pool"), "{bought:?}");
-    net.says("explain emission -u text", &["in block 20, and", "from its moving price", "stakers bought"]);
+    net.says("explain emission -u text", &["in block 1, and", "from its moving price", "stakers bought"]);
 
     let rival =
         net.causes_during("stake add -u hear -k //Dave -H val-a --amount 300 -y; dev warp --epochs 9");
@@ -60,7 +60,35 @@ fn a_change_of_a_subnets_tao_has_the_right_cause() {
     assert!(halved["halving"] < -large, "{halved:?}");
 
     let stopped = net.causes_during("dev set-param emission_enabled false -u text; dev mine 1");
-    assert!(stopped["subnets"] < -large, "{stopped:?}");
+    assert!(stopped["subnets"] < -large && stopped.len() == 1, "{stopped:?}");
+}
+
+#[test]
+fn a_young_subnet_is_compared_with_its_start_and_learns_what_keeps_its_share_low() {
+    let net = Net::demo();
+    net.run(&format!(
+        "{MAINNETS_POOLS}; subnets create -k //Dave -H //d; dev mine 5; subnets start 4 -k //Dave"
+    ));
+    let started = net.height();
+    net.run("dev warp --epochs 1 -u 4; dev mine 3");
+
+    assert!(number(&net.json("explain emission -u 4")["earlier"], "block") <= started + 1);
+    net.says("explain emission -u 4", &["its moving price is", "depth of", "maturity of"]);
+    net.says("explain emission", &["the smallest share that is not tiny"]);
+}
+
+#[test]
+fn the_causes_of_a_small_subnets_change_add_up_on_the_screen() {
+    let net = Net::demo();
+    net.run("stake remove -u text -k //Alice -H val-a --all -y; dev warp --epochs 5");
+    let since = net.height();
+    net.run("stake add -u text -k //Dave -H val-a --amount 1; dev warp --epochs 5");
+
+    let text = net.says(&format!("explain emission -u text --since {since}"), &["from the emission gate"]);
+    let amount_before = |part: &str| part.rsplit(' ').next()?.parse::<f64>().ok();
+    let sum: f64 = text.split(" τ from ").filter_map(amount_before).sum();
+    let change = text.split(" τ (").next().and_then(amount_before).expect("a change");
+    assert!((sum / change - 1.0).abs() < 0.05, "{text}");
 }
 
 #[test]

@@ -30,11 +30,42 @@ fn new_liquidity_has_its_own_line_even_after_the_state_of_the_purchase_is_pruned
         let price = signed(&held, "from_price");
         let tolerance = signed(&held, "from_rewards") + price / 100;
         assert!((price + signed(&held, "from_selling")).abs() < tolerance, "{held}");
-
-        let per_day = &held["per_day"];
-        assert_eq!(number(per_day, "tao"), number(&held, "from_rewards") * 7_200 / number(per_day, "blocks"));
     }
     net.says("explain stake //Dave", &["deeper than in block", "of rewards in 7,200 blocks"]);
+}
+
+#[test]
+fn the_rewards_per_day_do_not_depend_on_when_in_an_epoch_the_stake_came_or_is_explained() {
+    let net = Net::new();
+    net.all_vote("--uids m1 --weights 1");
+    net.run("dev warp --epochs 2; dev mine 16");
+    net.run("stake add -u 1 -k //Dave -H val-b --amount 10; stake add -u 0 -k //Eve -H val-b --amount 1000");
+    let position = |account: &str| net.json(&format!("explain stake {account}"))["subnets"][0].clone();
+    assert!(position("//Dave")["per_day"].is_null() && position("//Eve")["per_day"].is_null());
+
+    // A day has 360 epochs of 20 blocks.
+    net.run("dev warp --epochs 1; dev mine 9");
+    let held = position("//Dave");
+    assert_eq!(number(&held["per_day"], "tao"), number(&held, "from_rewards") * 360);
+
+    let rates = || ["//Dave", "//Eve"].map(|account| number(&position(account)["per_day"], "tao"));
+    let early = rates();
+    net.run("dev warp --epochs 4");
+    for (early, late) in early.into_iter().zip(rates()) {
+        assert!(early.abs_diff(late) < late / 10, "{early}, and then {late}");
+    }
+}
+
+#[test]
+fn an_owner_sees_its_cut_and_the_tax() {
+    let net = Net::new();
+    net.run("subnets create -k //Dave -H //d; subnets start 2 -k //Dave; dev warp --epochs 2 -u 2");
+    net.says("explain stake //Dave", &["rewards, including the owner's cut", "per day"]);
+
+    net.set("emission_enabled false");
+    net.run("dev set-param pool_liquidity_tax_bps 1800; stake add -u 1 -k //Eve -H val-b --amount 5000 -y");
+    net.run("dev mine 100");
+    net.says("explain stake //Eve", &["slightly shallower than in block", "after the tax"]);
 }
 
 #[test]
