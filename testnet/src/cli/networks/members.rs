@@ -65,7 +65,7 @@ pub(crate) struct Add {
     #[arg(long, value_name = "FOLDER", requires = "run")]
     workdir: Option<PathBuf>,
     /// Set a variable for the program; repeat it for more
-    #[arg(long, value_name = "NAME=VALUE", value_parser = super::net::variable, requires = "run")]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = variable, requires = "run")]
     env: Vec<(String, String)>,
     /// Use sr25519 keys, which the official SDK requires [default: on if the program imports bittensor]
     #[arg(long, requires = "run")]
@@ -111,6 +111,12 @@ impl MembersCommand {
         };
         Err(CliError { error, exit_code: EXIT_INTERRUPTED })
     }
+}
+
+/// Parses `NAME=VALUE`.
+pub(super) fn variable(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
+    Ok((name.to_owned(), value.to_owned()))
 }
 
 impl Add {

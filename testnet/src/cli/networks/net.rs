@@ -21,7 +21,10 @@ mod processes;
 mod recover;
 mod selection;
 
-use super::{members::MembersCommand, status::why_no_blocks};
+use super::{
+    members::{MembersCommand, variable},
+    status::why_no_blocks,
+};
 use crate::cli::{
     input::lookup::find,
     output::{CliError, CommandResult, Output, block_on, prefix, system, table::Table},
@@ -113,12 +116,6 @@ pub(crate) struct Restart {
     /// Set a variable for the program from now on; repeat it for more
     #[arg(long, value_name = "NAME=VALUE", value_parser = variable)]
     env: Vec<(String, String)>,
-}
-
-/// Parses `NAME=VALUE`.
-pub(super) fn variable(text: &str) -> Result<(String, String), &'static str> {
-    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
-    Ok((name.to_owned(), value.to_owned()))
 }
 
 impl Restart {
