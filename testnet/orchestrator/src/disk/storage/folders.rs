@@ -2,10 +2,7 @@
 
 use crate::{
     base::{NetworkDir, NeuronDir, screen::wrapping::print_even_if_quiet},
-    disk::programs::{
-        isolation::{editable, saved_work::SavedWork},
-        logging_folder, user_home,
-    },
+    disk::programs::{isolation::saved_work::SavedWork, logging_folder, user_home},
 };
 use std::{collections::BTreeMap, fs, io, os::unix::fs::PermissionsExt, path::Path};
 use taonet_api::ApiError;
@@ -54,9 +51,6 @@ pub(crate) fn warn_if_not_removed(name: &str, removed: Result<(), ApiError>) {
 
 /// Removes the folder of a node or a neuron, if it exists. What programs have saved is kept.
 pub(crate) fn remove_folder(dir: &Path) -> io::Result<()> {
-    // The network's processes may have ended without a stop.
-    editable::point_at_project(&NetworkDir::at(dir).isolation());
-
     make_writable(dir);
     user_home::rescue_below(dir)?;
     SavedWork::of_neuron(dir).rescue()?;

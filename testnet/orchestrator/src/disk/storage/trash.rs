@@ -10,7 +10,11 @@
 use super::{folders::make_writable, ownership};
 use crate::{
     base::{HomeDir, NetworkDir, screen::wrapping::print_even_if_quiet},
-    disk::programs::{inherited::Inherited, isolation::saved_work::SavedWork, user_home},
+    disk::programs::{
+        inherited::Inherited,
+        isolation::{editable, saved_work::SavedWork},
+        user_home,
+    },
 };
 use std::{
     cmp::Reverse,
@@ -143,6 +147,9 @@ pub fn discard(network: &NetworkDir) -> io::Result<Trashed> {
     let named = trash.join(original.file_name().unwrap_or_default());
     let mut paths = (last..u64::MAX).map(|before| named.with_added_extension((before + 1).to_string()));
     let path = paths.find(|path| path.symlink_metadata().is_err()).ok_or(io::ErrorKind::AlreadyExists)?;
+
+    // The network's processes may have ended without a stop.
+    editable::point_at_project(&network.isolation());
 
     make_writable(&original);
     Inherited::remove(network)?;

@@ -41,7 +41,7 @@ pub(crate) fn point_at_project(dir: &IsolationDir) {
     }
 }
 
-/// The real paths of the folders into which a program may have installed the copy.
+/// The real paths of the user's folders into which a program may have installed the copy.
 fn site_packages(dir: &IsolationDir) -> BTreeSet<PathBuf> {
     // A network whose programs have never run Python has no notes.
     let noted = files::read_own(&dir.site_packages_notes()).unwrap_or_default();
@@ -53,7 +53,11 @@ fn site_packages(dir: &IsolationDir) -> BTreeSet<PathBuf> {
             folders.extend(entries(&path.0.join("lib")).map(|python| python.join("site-packages")));
         }
     }
-    folders.iter().flat_map(fs::canonicalize).collect()
+
+    // An environment that a program has made in the network's folder belongs to the copy, and is needed for a resume.
+    let network = dir.network().path().canonicalize();
+    let is_users = |folder: &PathBuf| !network.as_ref().is_ok_and(|network| folder.starts_with(network));
+    folders.iter().flat_map(fs::canonicalize).filter(is_users).collect()
 }
 
 /// The files in which an installer writes the path of a project, or that of Python.

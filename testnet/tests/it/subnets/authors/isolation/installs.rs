@@ -1,6 +1,7 @@
 //! An install step in the copy leaves the user's packages working. The suites `python` and `launch` run pip and npm.
 
 use super::{MINER, UP, User, read, set_aside};
+use crate::support::home::require_python;
 
 /// What npm has installed: a package with a command, and one in a scope.
 const PACKAGES: &str = "
@@ -54,4 +55,18 @@ fn an_editable_install_of_the_copy_leads_to_the_project_after_a_stop() {
     assert_eq!(installed("other.pth"), "/elsewhere/src");
     let script = user.shell("subnet", "test -x .venv/bin/mine; cat .venv/bin/mine");
     assert_eq!(script, format!("#!{}/.venv/bin/python", project.display()));
+}
+
+#[test]
+fn an_environment_that_a_program_makes_still_leads_to_the_copy_after_a_stop() {
+    require_python();
+    let user = User::new();
+    user.write("miner.sh", &format!("python3 -m venv --without-pip .venv; .venv/bin/python -c pass{MINER}"));
+    user.run(&format!("{UP} lab"));
+    let activate = || user.read("lab/m/workdir/.venv/bin/activate");
+    let before = activate();
+    assert!(before.contains(".isolation/workdir/root/"), "{before}");
+
+    user.run("down --keep lab");
+    assert_eq!(activate(), before);
 }
