@@ -165,7 +165,7 @@ impl Options {
     }
 
     /// Returns a function that tells what the start waits for. It takes a neuron, and what was awaited of it so far.
-    /// That stays without a description, or if it was nothing.
+    /// That stays without a description, or if it was nothing and the description has no `wait`.
     pub(crate) fn waits(&self) -> impl Fn(&NeuronRecord, Wait) -> Wait {
         // On a fork, the first subnet of the description stands for the forked one, so netuids are not compared.
         let is_fork = self.fork.is_some();
@@ -181,10 +181,8 @@ impl Options {
 
         let has_setup = self.setup.is_some();
         move |neuron, earlier| {
-            if !has_setup || earlier == Wait::Nothing {
-                return earlier;
-            }
-            described.get(&(netuid_key(neuron.netuid), Some(neuron.uri.clone()))).copied().unwrap_or_default()
+            let unstated = if !has_setup || earlier == Wait::Nothing { earlier } else { Wait::default() };
+            described.get(&(netuid_key(neuron.netuid), Some(neuron.uri.clone()))).copied().unwrap_or(unstated)
         }
     }
 

@@ -119,8 +119,7 @@ impl<'c> Look<'c> {
         }
 
         if neuron.wait() == Wait::Commitment {
-            let hotkey = client.hotkey(&neuron.account()?, Some(neuron.netuid)).await?;
-            chain.lacks_commitment = hotkey.subnets.iter().all(|subnet| subnet.commitment_json.is_none());
+            chain.lacks_commitment = !has_committed(client, neuron).await?;
         }
 
         // A restarted neuron is back once it has sent a transaction, or its axon accepts connections.
@@ -175,6 +174,20 @@ impl Hindrance {
             Hindrance::Refusal(refusal) => weight_rules::not_awaited(neuron, refusal),
         }
     }
+}
+
+/// Whether a miner has committed. The chain deletes a timelocked commitment at its reveal, so a recent call counts too.
+async fn has_committed(client: &Client, miner: &NeuronRecord) -> Result<bool, ApiError> {
+    let account = miner.account()?;
+    let hotkey = client.hotkey(&account, Some(miner.netuid)).await?;
+    if hotkey.subnets.iter().any(|subnet| subnet.commitment_json.is_some()) {
+        return Ok(true);
+    }
+
+    let recent =
+        Wanted { accounts: vec![account], since: 0, until: None, last: LAST_CALLS }.at_node(client).await?;
+    let mut succeeded = recent.calls.iter().filter(|call| call.is_in_block() && call.error.is_none());
+    Ok(succeeded.any(|call| call.call == "set_commitment" && call.arguments["netuid"] == miner.netuid))
 }
 
 /// Whether a transaction of the neuron is in the node's mempool. A custom program may sign with its coldkey too.

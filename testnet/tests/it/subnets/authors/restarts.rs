@@ -169,4 +169,25 @@ fn a_start_waits_for_the_commitment_of_a_miner_if_the_file_says_so() {
 
     run(&home, &up("'commitment'", "taonet axon commit -u 1 --data model; exec sleep 600"));
     assert!(run(&home, "query hotkey mia")["subnets"][0]["commitment"].is_object());
+    run(&home, "down");
+
+    // A kept network takes an edited `wait`.
+    run(&home, &format!("{} --name lab", up("false", "true")));
+    run(&home, "down --keep lab");
+    refused(&home, &format!("{} --name lab", up("'commitment'", "true")), "published no commitment");
+}
+
+#[test]
+fn a_commitment_that_has_been_revealed_counts_too() {
+    let home = Home::new();
+    let miner = "{ name = 'mia', sdk = false, wait = 'commitment', command = false }";
+    let text = format!("network.authorities = 1\n[[subnet]]\nname = 's'\nminers = [{miner}]");
+    home.up(&["--blocks", "instant", "--setup", &write(&home, "lab.toml", &text)]);
+    run(&home, &format!("axon commit -k mia.hot -u 1 --data model --reveal-at {}", home.height() + 3));
+    run(&home, "dev mine 5");
+    assert!(run(&home, "query hotkey mia")["subnets"][0]["commitment"].is_null());
+
+    let serves = "taonet axon set 1 --ip 127.0.0.1 --port 9; exec sleep 600";
+    let restarted = home.taonet(&["restart", "mia", "--run", serves]);
+    assert!(restarted.status.success(), "{}", said(&restarted));
 }
