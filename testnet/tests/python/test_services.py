@@ -153,3 +153,27 @@ def test_an_added_miner_gets_its_env(taonet):
     assert "is-own" in net.logs("late")
     with pytest.raises(TaonetError, match="`env` has no effect"):
         net.add_miner("plain", env={"WORD": "own"})
+
+
+@pytest.fixture(scope="module")
+def judged(taonet_module):
+    weights = "until taonet weights set 1 --weights 0=1 --no-wait; do sleep 0.3; done"
+    judge = {"name": "judge", "stake": 5000, "env": {"OWN": "file"}}
+    judge["command"] = f"echo has-$OWN-$TYPED.; {weights}; exec sleep 600"
+    subnet = {"name": "s", "params": {"weights_set_rate_limit": 0}, "validators": [judge]}
+    return taonet_module.up({"network": {"authorities": 1}, "subnet": [subnet]})
+
+
+@pytest.mark.parametrize("turn", range(2))
+def test_an_added_validator_has_the_variables_of_the_first_until_a_reset(judged, turn):
+    if turn:
+        command = "echo has-$OWN-$TYPED.; taonet axon set 1 --ip 127.0.0.1 --port 9 --no-wait; exec sleep 600"
+        judged.add_miner("late", command=command)
+        assert "has--." in judged.logs("late", lines=99)
+        return
+
+    judged.restart("judge", env={"TYPED": "typed"})
+    judged.add_validator("late", stake=1000)
+    judged.until(lambda: "has-" in judged.logs("late", lines=999))
+    assert "has-file-typed." in judged.logs("late", lines=999)
+    judged.restart("late", env={"TYPED": "own"})

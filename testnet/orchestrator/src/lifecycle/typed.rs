@@ -5,7 +5,7 @@
 
 use crate::{
     base::unwritable,
-    disk::{NetworkRecord, ProgramSettings, Work},
+    disk::{NetworkRecord, NeuronRecord, ProgramSettings, Work},
     launch::{
         plan::assignment::take_typed_command,
         variables::{check_not_lost, unreadable},
@@ -62,19 +62,22 @@ pub async fn change_programs(
     settings.write(record).and_then(|()| record.write()).map_err(unwritable)
 }
 
-/// Stores the variables of a neuron that is being added, in place of those of an earlier one with this name.
+/// Stores the variables of a neuron that is being added, in place of those of an earlier one with this name. A
+/// validator with the command of another begins with that one's.
 pub(super) fn set_variables(
     record: &NetworkRecord,
-    name: &str,
+    neuron: &NeuronRecord,
     variables: &[(String, String)],
 ) -> Result<(), ApiError> {
     let mut settings = ProgramSettings::read(record).map_err(unreadable)?;
-    if settings.typed.remove(name).is_none() && variables.is_empty() {
+    let model = record.neurons.iter().find(|other| neuron.is_same_validator_as(other));
+    let of_model = model.and_then(|model| settings.typed.get(&model.name)).cloned();
+    if settings.typed.remove(&neuron.name).is_none() && of_model.is_none() && variables.is_empty() {
         return Ok(());
     }
 
     check_not_lost(record)?;
-    set(&mut settings, name, Env::default(), variables)?;
+    set(&mut settings, &neuron.name, of_model.unwrap_or_default(), variables)?;
     settings.write(record).map_err(unwritable)
 }
 
@@ -92,11 +95,12 @@ fn set(
     Ok(())
 }
 
-/// The commands and the typed variables that a network's programs had at one time.
+/// The commands and the own variables that a network's programs had at one time.
 #[derive(Serialize, Deserialize)]
 pub struct ProgramSnapshot {
     commands: BTreeMap<String, SavedCommand>,
-    variables: BTreeMap<String, Env>,
+    of_programs: BTreeMap<String, Env>,
+    typed: BTreeMap<String, Env>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -120,7 +124,9 @@ impl ProgramSnapshot {
                 commands.insert(neuron.name.clone(), saved);
             }
         }
-        Ok(ProgramSnapshot { commands, variables: ProgramSettings::read(record).map_err(unreadable)?.typed })
+
+        let ProgramSettings { of_programs, typed, .. } = ProgramSettings::read(record).map_err(unreadable)?;
+        Ok(ProgramSnapshot { commands, of_programs, typed })
     }
 
     /// Undoes [`change_programs`]. No program may run.
@@ -145,7 +151,8 @@ impl ProgramSnapshot {
         }
 
         let mut settings = ProgramSettings::read(record).map_err(unreadable)?;
-        settings.typed = self.variables;
+        settings.of_programs = self.of_programs;
+        settings.typed = self.typed;
         settings.write(record).and_then(|()| record.write()).map_err(unwritable)
     }
 }

@@ -17,7 +17,7 @@ pub(crate) struct ProgramSettings {
     pub(crate) of_file: Env,
     of_subnets: BTreeMap<u16, Env>,
     /// By the name in the network's record. Each validator of the file has an entry.
-    of_programs: BTreeMap<String, Env>,
+    pub(crate) of_programs: BTreeMap<String, Env>,
     /// What `restart` and `net add` have set, by the same names. No edit of the file changes it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) typed: BTreeMap<String, Env>,
@@ -107,11 +107,8 @@ impl ProgramSettings {
 
     /// A neuron's own table. A validator that was added with the command of another has that one's.
     pub(crate) fn of_neuron(&self, neuron: &NeuronRecord, all: &[NeuronRecord]) -> Option<&Env> {
-        let is_model = |other: &&NeuronRecord| {
-            let are_validators = neuron.is_validator() && other.is_validator();
-            are_validators && other.netuid == neuron.netuid && other.work == neuron.work
-        };
-        [neuron].into_iter().chain(all.iter().filter(is_model)).find_map(|one| self.of_program(&one.name))
+        let models = all.iter().filter(|other| neuron.is_same_validator_as(other));
+        [neuron].into_iter().chain(models).find_map(|one| self.of_program(&one.name))
     }
 
     /// Gives each validator its own copy of a table that it has from another, before the command of either changes.

@@ -252,6 +252,11 @@ impl NeuronRecord {
         matches!(self.work, Work::Command(_))
     }
 
+    /// Whether both are validators that run the same thing on one subnet.
+    pub(crate) fn is_same_validator_as(&self, other: &NeuronRecord) -> bool {
+        self.is_validator() && other.is_validator() && self.netuid == other.netuid && self.work == other.work
+    }
+
     /// Whether its hotkey is an sr25519 key.
     pub fn has_sdk_key(&self) -> bool {
         self.key_type == KeyType::Sr25519

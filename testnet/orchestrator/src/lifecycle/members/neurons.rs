@@ -170,7 +170,7 @@ impl Members<'_> {
         }
 
         isolation::check(self.record, neuron.as_program())?;
-        typed::set_variables(self.record, &new.name, &new.env)?;
+        typed::set_variables(self.record, &neuron, &new.env)?;
         variables::check(self.record, Owner::Neuron(&neuron))?;
         let added = chain.register(&neuron, new, &before).await?;
 
