@@ -23,7 +23,7 @@ use taonet_api::ApiError;
 use taonet_simulator::{
     HarnessError,
     network_file::{
-        NetworkSpec, Role, ServiceSpec,
+        NetworkSpec, ProgramSpec, Role, ServiceSpec,
         env::{self, Env, Field, Otherwise, Part, Reference},
         keys::{self, KeyName},
     },
@@ -241,12 +241,9 @@ pub fn check_file(
         return Ok(());
     }
 
-    for program in
-        setup.programs().iter().filter(|program| program.command.is_some_and(|text| !text.is_empty()))
-    {
+    check_bare_names(file, setup, inherited)?;
+    for program in with_commands(setup) {
         let gets = |name: &str| will_get(program.role, name, inherited);
-        check_bare_names(file, &program.tables, |name| gets(name).is_some())?;
-
         let mut shared = Vec::from_iter(program.tables.iter().map(|(_, table)| *table));
         let tables = Tables { own: shared.pop(), shared, typed: None, role: Some(program.role) };
         let resolved =
@@ -261,16 +258,27 @@ pub fn check_file(
     Ok(())
 }
 
-/// Refuses `$NAME` in these tables, if they set that variable or the program `has` it anyway.
-fn check_bare_names(
+fn with_commands(setup: &NetworkSpec) -> impl Iterator<Item = ProgramSpec<'_>> {
+    setup.programs().into_iter().filter(|program| program.command.is_some_and(|text| !text.is_empty()))
+}
+
+/// The part of [`check_file`] that also applies if the programs will run elsewhere, with further variables.
+///
+/// # Errors
+/// The first `$NAME` of a variable that its program gets, with its line.
+pub fn check_bare_names(
     file: &Document,
-    tables: &[(String, &Env)],
-    has: impl Fn(&str) -> bool,
+    setup: &NetworkSpec,
+    inherited: &Inherited,
 ) -> Result<(), HarnessError> {
-    let is_variable = |name: &&str| has(name) || tables.iter().any(|(_, table)| table.sets(name));
-    for (path, table) in tables {
-        for (variable, part) in table.parts() {
-            if let Some(name) = part.bare_names().into_iter().find(is_variable) {
+    for ProgramSpec { role, tables, .. } in with_commands(setup) {
+        let is_variable = |name: &&str| {
+            will_get(role, name, inherited).is_some() || tables.iter().any(|(_, table)| table.sets(name))
+        };
+
+        for (path, table) in &tables {
+            for (variable, part) in table.parts() {
+                let Some(name) = part.bare_names().into_iter().find(is_variable) else { continue };
                 let sentence = format!(
                     "`${name}` would stay text, because no shell reads this value; write `${{{name}}}` for the \
                      variable, or `$${{{name}}}` to leave it to a later shell"

@@ -73,10 +73,11 @@ const TRACE_LINES: usize = 1_000;
 const LOG_BYTES: usize = 1 << 20;
 
 /// Checks that a scenario can run on its chosen backend.
+/// A `.env` may lie in `folders`.
 ///
 /// # Errors
 /// Returns an error for the first part of the scenario that the backend cannot run.
-pub fn check(checked: &Checked) -> Result<(), HarnessError> {
+pub fn check(checked: &Checked, folders: &[&Path]) -> Result<(), HarnessError> {
     if checked.scenario.on != BackendKind::Processes {
         return check_backend(checked);
     }
@@ -88,7 +89,7 @@ pub fn check(checked: &Checked) -> Result<(), HarnessError> {
     scenario::read::lints::check_folders(&checked.file)?;
 
     let options = Options { held: true, ..Options::of(checked.scenario.setup.clone()) };
-    variables::check_file(&checked.file, &checked.scenario.setup, &Inherited::of_caller(), &[])?;
+    variables::check_file(&checked.file, &checked.scenario.setup, &Inherited::of_caller(), folders)?;
     options.check_processes().map_err(HarnessError::backend)?;
     options.check_count().map_err(HarnessError::backend)
 }
@@ -106,7 +107,7 @@ pub fn start(
     if checked.scenario.on != BackendKind::Processes {
         return scenario::start(checked);
     }
-    check(checked).map_err(HarnessError::backend)?;
+    check(checked, &[folder]).map_err(HarnessError::backend)?;
     Ok(Box::new(ProcessBackend::new(&checked.scenario, folder, is_interrupted.subscribe())?))
 }
 

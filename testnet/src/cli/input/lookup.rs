@@ -329,6 +329,12 @@ impl Source {
             .map_err(|error| self.invalid(&error))
     }
 
+    /// The part of that check which applies to programs on other hosts.
+    pub(crate) fn check_bare_names(&self) -> Result<(), CliError> {
+        variables::check_bare_names(&self.document, &self.setup_of_any_age()?, &Inherited::of_caller())
+            .map_err(|error| self.invalid(&error))
+    }
+
     fn check_current(&self) -> Result<(), CliError> {
         self.outdated.clone().map_or(Ok(()), |error| Err(CliError { error, exit_code: EXIT_USAGE }))
     }

@@ -180,6 +180,7 @@ impl ExportNodes {
         let invalid = |what: String| CliError::usage(format!("{}: {what}", source.name), "");
 
         let setup = self.apply_flags(source.setup()?);
+        source.check_bare_names()?;
         if setup.network.preset == Preset::Localnet {
             return Err(invalid(
                 "the localnet preset relies on publicly known keys; choose another preset".to_owned(),

@@ -120,11 +120,14 @@ impl Start {
         }
 
         let file = self.setup.unwrap_or_default();
-        let (options, _) = network_file(&file, self.workdir)?;
+        let (options, source) = network_file(&file, self.workdir)?;
         let file = file.canonicalize().unwrap_or(file);
         let member = (name, self.port.unwrap_or(0));
-        if origins.is_some() && options.neuron_names().iter().any(|neuron| neuron == name) {
-            return Err(CliError::usage("--rpc-cors applies only to nodes", "Omit --rpc-cors."));
+        if options.neuron_names().iter().any(|neuron| neuron == name) {
+            if origins.is_some() {
+                return Err(CliError::usage("--rpc-cors applies only to nodes", "Omit --rpc-cors."));
+            }
+            source.check_bare_names()?;
         }
 
         let command = hosts::command(&home, &options, &self.hosts, member, &access, &mut screen).await;
@@ -186,6 +189,7 @@ impl Kubernetes {
 
         let objects = if let Some(file) = setup {
             let (options, source) = network_file(&file, None)?;
+            source.check_bare_names()?;
             source.remark();
             source.remark_on_clashes();
             if let Some(warning) = manifests.warning(options.node_count()) {

@@ -204,7 +204,7 @@ fn commands_of(sources: &[Source]) -> BTreeSet<String> {
 fn check_one(file: &Document, on: Option<BackendKind>) -> Result<(), HarnessError> {
     let check = |mut checked: Checked| {
         checked.scenario.on = on.unwrap_or(checked.scenario.on);
-        backend::check(&checked)
+        backend::check(&checked, &[])
     };
 
     let checked = file.scenario()?;

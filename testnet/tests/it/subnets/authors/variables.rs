@@ -458,3 +458,18 @@ fn a_service_keeps_its_port_and_a_neuron_cannot_name_it_as_its_own() {
     assert_eq!(seen(&home, "service")["PORT"], network["services"][0]["port"].to_string());
     assert_eq!(seen(&home, "mia")["PORT"], "8000");
 }
+
+#[test]
+fn commands_for_several_hosts_refuse_a_bare_name() {
+    let home = Home::new();
+    let miner = "{ name = 'mia', command = 'true', env.A = '$BT_WALLET_NAME' }";
+    let file =
+        project(&home, &format!("network.authorities = 1\n[[subnet]]\nname = 's'\nminers = [{miner}]"));
+    for line in [
+        format!("start mia --insecure --hosts 127.0.0.1 --setup {file}"),
+        format!("export kubernetes --setup {file}"),
+        format!("export nodes {} --setup {file}", home.0.path().join("exported").display()),
+    ] {
+        refused(&home, &line, "`$BT_WALLET_NAME` would stay text");
+    }
+}
