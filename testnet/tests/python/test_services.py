@@ -157,10 +157,11 @@ def test_an_added_miner_gets_its_env(taonet):
 
 @pytest.fixture(scope="module")
 def judged(taonet_module):
-    weights = "until taonet weights set 1 --weights 0=1 --no-wait; do sleep 0.3; done"
+    weights = "until taonet weights set -u 1 --uids 1 --weights 1 --no-wait; do sleep 0.3; done"
     judge = {"name": "judge", "stake": 5000, "env": {"OWN": "file"}}
     judge["command"] = f"echo has-$OWN-$TYPED.; {weights}; exec sleep 600"
     subnet = {"name": "s", "params": {"weights_set_rate_limit": 0}, "validators": [judge]}
+    subnet["miners"] = [{"name": "m", "command": False}]
     return taonet_module.up({"network": {"authorities": 1}, "subnet": [subnet]})
 
 

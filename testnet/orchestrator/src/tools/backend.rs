@@ -72,8 +72,7 @@ const TRACE_LINES: usize = 1_000;
 /// How many bytes from the end of each log go into the report of a failure.
 const LOG_BYTES: usize = 1 << 20;
 
-/// Checks that a scenario can run on its chosen backend.
-/// A `.env` may lie in `folders`.
+/// Checks that a scenario can run on its chosen backend. A `.env` may lie in `folders`.
 ///
 /// # Errors
 /// Returns an error for the first part of the scenario that the backend cannot run.
