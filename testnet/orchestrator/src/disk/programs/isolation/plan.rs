@@ -9,10 +9,12 @@
 //! 3. If that exceeds the [`size_limit`], Git reads its history from the original. If it still does, the copy is
 //!    refused.
 //! 4. `node_modules` is a real folder with a link for each package, because `npm ci` would empty it through a link.
+//!    A local package, such as a workspace, is copied like the target of any other link.
 
 use super::{
     file_kinds::{
-        BYTECODE, is_installed, is_left_by_reader, node_modules_of, project_around, users_home, users_wallets,
+        BYTECODE, NODE_MODULES, is_installed, is_left_by_reader, node_modules_of, project_around, users_home,
+        users_wallets,
     },
     git,
     share::Share,
@@ -130,6 +132,11 @@ fn is_needed_from_home(entry: &Path, programs: &[Program<'_>]) -> bool {
     !entry.is_dir() || is_installed(entry) || (is_named && !name.starts_with('.'))
 }
 
+/// Whether npm has installed this file or folder, so that it is none of the user's own.
+fn is_in_packages(real: &Path) -> bool {
+    real.ancestors().any(|above| above.ends_with(NODE_MODULES))
+}
+
 impl Plan {
     fn new(record: &NetworkRecord, programs: &[Program<'_>], share: &Share, history: History) -> Plan {
         let workdirs = BTreeSet::from_iter(programs.iter().map(|program| program.workdir));
@@ -158,7 +165,10 @@ impl Plan {
             let packages = path.parent().and_then(node_modules_of).filter(|_| !is_workdir);
             let entry = match stamp {
                 // The commands in `.bin` must run the copy's packages, which a program may have replaced.
-                Stamp::Link(_) if let Some(packages) = packages => {
+                Stamp::Link(_)
+                    if is_in_packages(&real)
+                        && let Some(packages) = packages =>
+                {
                     Stamp::Link(Name(if real.starts_with(packages) {
                         relative_target(&path, &real)
                     } else {

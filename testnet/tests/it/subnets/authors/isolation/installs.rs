@@ -70,3 +70,19 @@ fn an_environment_that_a_program_makes_still_leads_to_the_copy_after_a_stop() {
     user.run("down --keep lab");
     assert_eq!(activate(), before);
 }
+
+#[test]
+fn a_local_package_of_node_leads_to_the_copy() {
+    let user = User::new();
+    user.shell(
+        "subnet",
+        "mkdir -p libs/score node_modules/@me node_modules/.bin; printf real > libs/score/cli
+        ln -s ../../libs/score node_modules/@me/score; ln -s ../@me/score/cli node_modules/.bin/score",
+    );
+    user.run(&format!("{UP} lab"));
+
+    let copy = user.stored("lab/m/workdir");
+    user.shell(&copy, "printf its > node_modules/@me/score/cli");
+    assert_eq!(user.shell(&copy, "cat libs/score/cli node_modules/.bin/score"), "itsits");
+    assert_eq!(user.shell("subnet", "cat libs/score/cli"), "real");
+}
