@@ -324,6 +324,11 @@ impl NetworkDir {
         self.0.join(".environment")
     }
 
+    /// The variables from `restart --env` and `net add --env`. They may hold secrets too.
+    pub(crate) fn typed_variables(&self) -> PathBuf {
+        self.0.join(".typed-variables")
+    }
+
     /// The programs' files as the first test of a pytest module found them.
     pub fn program_snapshot(&self) -> PathBuf {
         self.0.join(".program-files")

@@ -5,9 +5,12 @@
 //! If the original had some, the copy runs no program until it is given a file again.
 
 use super::isolation::settings::read_json;
-use crate::disk::records::record::{NetworkRecord, NeuronRecord};
+use crate::{
+    base::NetworkDir,
+    disk::records::record::{NetworkRecord, NeuronRecord},
+};
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, io, os::unix::fs::MetadataExt, time::Duration};
+use std::{collections::BTreeMap, fs, io, os::unix::fs::MetadataExt, time::Duration};
 use taonet_simulator::network_file::{NetworkSpec, env::Env};
 use taonet_support::files;
 
@@ -18,8 +21,9 @@ pub(crate) struct ProgramSettings {
     of_subnets: BTreeMap<u16, Env>,
     /// By the name in the network's record. Each validator of the file has an entry.
     pub(crate) of_programs: BTreeMap<String, Env>,
-    /// What `restart` and `net add` have set, by the same names. No edit of the file changes it.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    /// What `restart` and `net add` have set, by the same names. No edit of the file changes it. It has a file of
+    /// its own, which does not go to the trash.
+    #[serde(skip)]
     pub(crate) typed: BTreeMap<String, Env>,
     pub(crate) start_timeout: Option<Duration>,
     /// The inode of the network's folder.
@@ -84,12 +88,23 @@ impl ProgramSettings {
 
     pub(crate) fn write(mut self, record: &NetworkRecord) -> io::Result<()> {
         self.inode = record.dir.metadata()?.ino();
+        if self.typed.is_empty() {
+            ProgramSettings::remove_typed(&record.folder())?;
+        } else {
+            files::replace(&record.folder().typed_variables(), &serde_json::to_vec(&self.typed)?)?;
+        }
         files::replace(&record.folder().program_settings(), &serde_json::to_vec(&self)?)
+    }
+
+    pub(crate) fn remove_typed(network: &NetworkDir) -> io::Result<()> {
+        let file = network.typed_variables();
+        if file.symlink_metadata().is_ok() { fs::remove_file(file) } else { Ok(()) }
     }
 
     pub(crate) fn read(record: &NetworkRecord) -> io::Result<ProgramSettings> {
         let stored: Option<ProgramSettings> = read_json(&record.folder().program_settings())?;
-        let stored = stored.unwrap_or_default();
+        let typed = read_json(&record.folder().typed_variables())?;
+        let stored = ProgramSettings { typed, ..stored.unwrap_or_default() };
         if record.dir.metadata().is_ok_and(|dir| dir.ino() == stored.inode) {
             return Ok(stored);
         }

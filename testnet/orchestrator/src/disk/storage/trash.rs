@@ -13,6 +13,7 @@ use crate::{
     disk::programs::{
         inherited::Inherited,
         isolation::{editable, saved_work::SavedWork},
+        program_settings::ProgramSettings,
         user_home,
     },
 };
@@ -153,6 +154,7 @@ pub fn discard(network: &NetworkDir) -> io::Result<Trashed> {
 
     make_writable(&original);
     Inherited::remove(network)?;
+    ProgramSettings::remove_typed(network)?;
     user_home::rescue_below(&original)?;
     ownership::mark(&original)?;
     match fs::rename(&original, &path) {

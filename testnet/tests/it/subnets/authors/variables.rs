@@ -244,8 +244,12 @@ fn a_network_remembers_the_environment_of_up_until_it_is_deleted() {
     let resumed = seen(&home, "mia");
     assert_eq!([&resumed["TOKEN"], &resumed["API_URL"]], ["secret-2", "mock"]);
 
+    run(&home, "restart mia --env KEY=secret-3");
+    assert_eq!(seen(&home, "mia")["KEY"], "secret-3");
+
     run(&home, "down lab");
-    assert!(home.0.path().join("networks.trash").exists() && !is_stored(home.0.path(), "secret-2"));
+    assert!(home.0.path().join("networks.trash").exists());
+    assert!(!is_stored(home.0.path(), "secret-2") && !is_stored(home.0.path(), "secret-3"));
 }
 
 /// Writes a network file with these variables, and one service that shows its own and ends.
