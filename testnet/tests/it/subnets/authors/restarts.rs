@@ -182,7 +182,7 @@ fn a_commitment_that_has_been_revealed_counts_too() {
     let home = Home::new();
     let miner = "{ name = 'mia', sdk = false, wait = 'commitment', command = false }";
     let text = format!("network.authorities = 1\n[[subnet]]\nname = 's'\nminers = [{miner}]");
-    home.up(&["--blocks", "instant", "--setup", &write(&home, "lab.toml", &text)]);
+    home.up(&["--setup", &write(&home, "lab.toml", &text)]);
     run(&home, &format!("axon commit -k mia.hot -u 1 --data model --reveal-at {}", home.height() + 3));
     run(&home, "dev mine 5");
     assert!(run(&home, "query hotkey mia")["subnets"][0]["commitment"].is_null());
