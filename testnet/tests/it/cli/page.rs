@@ -144,7 +144,9 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
     hotkeys.sort_unstable();
     of_top["validators"] = serde_json::json!(hotkeys);
     assert_eq!(of_top, epoch);
-    assert_eq!(epoch["neurons"][0]["emission"], number(&chain["neurons"][0], "emission") as f64 / 1e9);
+    // The page divides the validators' budget, which is rounded differently from the stored emission.
+    let emission = epoch["neurons"][0]["emission"].as_f64().expect("an amount");
+    assert!((emission * 1e9 - number(&chain["neurons"][0], "emission") as f64).abs() < 10.0, "{emission}");
     let blocks = server.json("GET /api/blocks?netuid=1&from=1&to=20", "");
     let (validators, view) =
         (server.json("GET /api/validators?netuid=1", ""), server.json("POST /api/view", "subnet/1"));
