@@ -325,7 +325,7 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
 
         // Root's registration counter is reset whenever root's epoch is due. That epoch becomes due in block 100 and
         // stays due, because it never runs. So the counter is reset in every later block too (matches subtensor).
-        // Under runtime 495 it is reset once per tempo.
+        // Since runtime 495 it is reset once per tempo.
         let is_new_interval = || {
             if added_params::runtime(state).priced_root_slots {
                 block.checked_rem(params.tempo.into()).is_none_or(|blocks| blocks == 0)

@@ -146,7 +146,7 @@ impl Error {
             Error::Known => ("Known", Code::AlreadyExists, "Wait until the transaction is in a block."),
             Error::AccountFull => {
                 let remedy = "Wait for earlier transactions to be included. A transaction with the same nonce \
-                              and a 10 % higher tip replaces one, unless it is an extrinsic under runtime 495.";
+                              and a 10 % higher tip replaces one, except for an extrinsic after runtime 425.";
                 ("AccountFull", Code::LimitExceeded, remedy)
             }
             Error::Conflict => (
@@ -157,7 +157,7 @@ impl Error {
             Error::MempoolFull => (
                 "Full",
                 Code::LimitExceeded,
-                "Try again later. A higher tip helps too, except for an extrinsic under runtime 495.",
+                "Try again later. A higher tip helps too, except for an extrinsic after runtime 425.",
             ),
             Error::NotDevelopment => cannot_mine(
                 "Start a development network with `taonet up`. To give it mainnet's limits, set `network.preset = \

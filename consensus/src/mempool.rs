@@ -38,7 +38,7 @@
 //!     builder refuses, for the reason of rule 11.
 //! 13. Some transactions have a [`Tag`] for something that they use up, such as a validator's turn to commit weights.
 //!     The pool refuses a second transaction with the same tag, unless one of the two waits behind a nonce gap.
-//! 14. Under runtime 495, as on mainnet, all these rules count the tip of an extrinsic as 0, except that its signer
+//! 14. Since runtime 495, as on mainnet, all these rules count the tip of an extrinsic as 0, except that its signer
 //!     must be able to pay it ([`hooks::tip_counts`]).
 //!
 //! The replica calls `insert` for each transaction that arrives; start reading there. To build a block, it hands

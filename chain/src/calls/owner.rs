@@ -5,7 +5,7 @@
 //! with `SubnetDoesNotExist`, which `dispatch` then translates with `name_missing_subnet`.
 //!
 //! An owner's rate limits are stored by `ParamId`. `OWNER_HOTKEY`, `TRIM`, `TRIGGER` and `SPLIT` are ids that stand for
-//! actions instead of parameters. `has_revised_checks` is true under runtime 495. A subnet with Null consensus is
+//! actions instead of parameters. `has_revised_checks` is true since runtime 495. A subnet with Null consensus is
 //! trimmed by `extensions/null`, which shares `authorize_change` and `survivors`.
 //!
 //! Rules:

@@ -4,7 +4,7 @@
 //! `dispatch.rs` calls `burned_register`, `register_by_work` and `root_register`, and undoes their writes if they fail.
 //! Their checks are in subtensor's order, so that a call fails with the same error. `ledger/registration.rs` manages
 //! the slots: `choose_slot` only picks a free slot or the neuron to deregister, and `take_slot` makes the change.
-//! `has_revised_checks` is true under runtime 495. Calls into `old_rules` matter only on networks of revision 1.
+//! `has_revised_checks` is true since runtime 495. Calls into `old_rules` matter only on networks of revision 1.
 //!
 //! Rules:
 //! 1. The TAO that is paid for a registration buys alpha from the subnet's pool, and that alpha is destroyed. The
@@ -15,11 +15,11 @@
 //! 3. Root accepts any hotkey while it has free slots. Once root is full, a new hotkey replaces the member with the
 //!    least root stake, and must have more root stake than that member. Root members normally lend their stake weight
 //!    to the owner hotkeys of new subnets. If a member was registered by a third party, its lending is off until the
-//!    member's owner turns it on. Under runtime 495 a slot on root costs TAO instead (`extensions/root_seats`).
+//!    member's owner turns it on. Since runtime 495 a slot on root costs TAO instead (`extensions/root_seats`).
 //! 4. Proof of work requires the network parameter `pow_registration`. The subnet must also use the `interval` rule,
 //!    because only that rule adjusts the difficulty. The hotkey signs the call, and the call names the coldkey that
 //!    will own the hotkey. The call has no fee, because the hotkey might not have any TAO.
-//! 5. Under runtime 495, a subnet can lock a part of the price as collateral, and can accept another proof of work.
+//! 5. Since runtime 495, a subnet can lock a part of the price as collateral, and can accept another proof of work.
 //!    Both are extensions.
 
 use super::prelude::*;

@@ -9,7 +9,7 @@
 //! runtime 495.
 //!
 //! Rules:
-//! 1. The amount is capped at the current stake. Under runtime 495, only `Alpha::MAX` means "everything"; any other
+//! 1. The amount is capped at the current stake. Since runtime 495, only `Alpha::MAX` means "everything"; any other
 //!    amount above the stake is an error.
 //! 2. Within a subnet nothing is traded: the alpha moves directly, and must be worth at least the minimum stake.
 //! 3. Between subnets the alpha is sold at the origin, and the TAO buys alpha at the destination. The pool fee is paid
@@ -17,7 +17,7 @@
 //!    the TAO goes to the free balance instead of being staked again.
 //! 4. A transfer to another coldkey needs `transfers_enabled` on both subnets. Locked stake cannot leave its subnet. If
 //!    locked stake goes to another coldkey on the same subnet, the lock moves with it.
-//! 5. Under runtime 495, transfers and all moves within a subnet need only [`LEAST_TRANSFER`] instead of the minimum
+//! 5. Since runtime 495, transfers and all moves within a subnet need only [`LEAST_TRANSFER`] instead of the minimum
 //!    stake.
 
 use super::{
@@ -30,7 +30,7 @@ use crate::{
 };
 use taonet_subnets::pool::{Mechanism, max_move};
 
-/// The least that a transfer, or a move within a subnet, must be worth under runtime 495.
+/// The least that a transfer, or a move within a subnet, must be worth since runtime 495.
 const LEAST_TRANSFER: Tao = Tao::new(100_000);
 
 /// A request to move stake. All calls that move stake are converted to this form.

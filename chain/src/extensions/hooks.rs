@@ -101,7 +101,7 @@ pub(crate) fn check_for_pool(
 }
 
 /// Checks that the signer has an account, unless a real account pays for it, and that the fee leaves its payer the
-/// existential deposit. Under runtime 495, a hotkey or an earlier transaction counts as an account.
+/// existential deposit. Since runtime 495, a hotkey or an earlier transaction counts as an account.
 fn check_accounts(state: &dyn StateRead, body: &Body, needed: Tao) -> Result<(), InvalidTransaction> {
     let Body { signer, call, .. } = body;
     let exists = !accounts::balance(state, signer).is_zero()

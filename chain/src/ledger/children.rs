@@ -12,14 +12,14 @@
 //!    children, its list of parents is also re-sorted by account, as in subtensor.
 //! 6. Requests are granted and dividends are shared outside any transaction, so nobody pays a fee for that work. The
 //!    lists of parents and of requests are therefore bounded. If a list is full, a newcomer with more stake replaces
-//!    the hotkey with the least stake. Under runtime 495 no parent is replaced: the request is dropped.
+//!    the hotkey with the least stake. Since runtime 495 no parent is replaced: the request is dropped.
 //! 7. A request is dropped if its hotkey has less than `stake_threshold`: under runtime 425 after an unstake, and under
 //!    495 when the request is due.
 //!
 //! The main path is `request` (the call), `grant_requests` (the block step, when the subnet's epoch is due), and `set`.
 //! Links are written only through `relink_side`, which keeps their two copies equal.
 //!
-//! `children` and `parents` return the stored links. Under runtime 495, a parent that unstakes to below
+//! `children` and `parents` return the stored links. Since runtime 495, a parent that unstakes to below
 //! `stake_threshold` is *suspended*: its links stay, but lend nothing, unless it is the subnet's owner hotkey. Stake
 //! weights and dividends must therefore use `counted_children` and `counted_parents`, which leave such links out.
 
@@ -62,7 +62,7 @@ pub(crate) const MAX_CHILDREN: usize = 5;
 /// The maximum number of parents of a hotkey on a subnet: twice the number of slots on root.
 pub const MAX_PARENTS: usize = 128;
 
-/// The maximum number of parents of a hotkey on a subnet under runtime 495.
+/// The maximum number of parents of a hotkey on a subnet since runtime 495.
 const MAX_LASTING_PARENTS: usize = 100;
 
 /// The maximum number of pending requests on a subnet.

@@ -19,7 +19,7 @@
 //! 6. By default, this module reproduces three flaws of subtensor. First, a coldkey that unstakes
 //!    loses part of its unclaimed dividends. Second, one failing sale stops all claims of a coldkey. Third, accounts
 //!    without stake can fill the list of claimants. Setting `payout_rule` to `fair` fixes all three.
-//! 7. Under runtime 495, [`baskets`] replace the rates. The functions here pass their work on to that module.
+//! 7. Since runtime 495, [`baskets`] replace the rates. The functions here pass their work on to that module.
 //!
 //! An epoch's payout calls `credit`, and `pay.rs` pays the claims. `stakes` knows nothing of watermarks, so code that
 //! changes a root stake must also call `root_stake_added` or `root_stake_removed`. Otherwise the new stake could claim

@@ -10,7 +10,7 @@
 //!    decayed to almost nothing (dust) is removed.
 //! 4. When stake moves to another coldkey within a subnet, unlocked stake moves first. Any locked stake that moves
 //!    stays locked, and a proportional part of the conviction moves with it. A transfer of locked stake fails if the
-//!    receiver has a lock for another hotkey, or does not accept locked alpha. Under runtime 495 the moved lock is for
+//!    receiver has a lock for another hotkey, or does not accept locked alpha. Since runtime 495 the moved lock is for
 //!    the hotkey on which the stake arrives, as if it had been redirected.
 //! 5. When a hotkey or a coldkey is swapped, its locks move to the new key.
 //! 6. The module `sums` keeps the sum of all locks for each hotkey.

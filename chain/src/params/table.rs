@@ -245,9 +245,9 @@ params! {
     44 initial_burn u64 = 100_000_000 / 1_000_000_000, 0..=ALL_RAO Rao Subnet Fixed, Open Free, ValueNotInBounds
         "The price of a registration when the subnet is created. It then adjusts automatically.";
     45 difficulty u64 = 10_000_000, 0..=U64_MAX Count Subnet Root, Frozen Free, ValueNotInBounds as "Difficulty"
-        "The proof-of-work difficulty for registration. It adjusts to demand. Owners can set it under runtime 495.";
+        "The proof-of-work difficulty for registration. It adjusts to demand. Owners can set it since runtime 495.";
     46 min_difficulty u64 = 10_000_000, 0..=U64_MAX Count Subnet Root, Frozen Free, ValueNotInBounds as "MinDifficulty"
-        "The minimum proof-of-work difficulty. Owners can set it under runtime 495.";
+        "The minimum proof-of-work difficulty. Owners can set it since runtime 495.";
     47 max_difficulty u64 = 4_611_686_018_427_387_904, 0..=U64_MAX Count Subnet Owner(0, U64_MAX), Frozen Setting,
         ValueNotInBounds as "MaxDifficulty" "The maximum proof-of-work difficulty.";
     48 adjustment_interval u16 = 100, 0..=65_535 Blocks Subnet Root, Frozen Free, ValueNotInBounds

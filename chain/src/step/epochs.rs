@@ -9,7 +9,7 @@
 //! 3. A subnet older than `takeover_age` may get a new owner at each epoch. Hotkeys gain *conviction* from locked
 //!    stake. The owner can change once the total conviction reaches a tenth of the subnet's `alpha_out`. The hotkey
 //!    with the most conviction then becomes the owner hotkey, and its coldkey becomes the owner. In a tie, the hotkey
-//!    that sorts last wins. The winning hotkey is registered if it has no UID. Under runtime 495, that hotkey's own
+//!    that sorts last wins. The winning hotkey is registered if it has no UID. Since runtime 495, that hotkey's own
 //!    conviction must instead exceed 18 % of the alpha that is neither burned nor the protocol's.
 
 use super::LoadedSubnet;
@@ -35,7 +35,7 @@ use taonet_subnets::{
 /// An owner can change only if the sum of all conviction reaches `alpha_out / QUORUM`.
 const QUORUM: u64 = 10;
 
-/// Under runtime 495, the percentage of the lockable alpha that the new owner's conviction must exceed.
+/// Since runtime 495, the percentage of the lockable alpha that the new owner's conviction must exceed.
 const LEADERS_PERCENT: u8 = 18;
 
 /// Decides for every subnet whether its epoch runs. Returns the subnets that run an epoch, sorted by netuid, each with

@@ -8,7 +8,7 @@
 //! 4. `Sudo.sudo` succeeds even if its inner call fails, and so does an Ethereum transaction that reverts. The events
 //!    `Sudid` and `Executed` have the outcome.
 //! 5. An epoch has one `IncentiveAlphaEmittedToMiners` for each mechanism.
-//! 6. Under runtime 495, a block that completes a dissolution ends with `NetworkDissolveCleanupCompleted`.
+//! 6. Since runtime 495, a block that completes a dissolution ends with `NetworkDissolveCleanupCompleted`.
 //!
 //! Start at `of_block`, which runs when a client reads `System.Events`; the translated events are never stored. It
 //! reports the block step (what the chain does before the transactions), then the extrinsic that sets the time, then

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. Burned alpha stays in `alpha_out`, but belongs to nobody. At the genesis, all of `alpha_out` that nobody owns
 //!    counts as burned.
-//! 2. Under runtime 495, the change of a subnet's owner needs the count. Under 425, it is only a record for clients.
+//! 2. Since runtime 495, the change of a subnet's owner needs the count. Under 425, it is only a record for clients.
 
 use crate::{
     extensions::records,

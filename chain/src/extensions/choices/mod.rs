@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. Only a subnet with Null consensus can have more than [`MAX_UIDS`] slots.
-//! 2. Under runtime 495, the owner can close the registration by burn, and set the difficulty of a proof of work. But
+//! 2. Since runtime 495, the owner can close the registration by burn, and set the difficulty of a proof of work. But
 //!    one way to register must stay open.
 
 #[cfg(test)]

@@ -9,7 +9,7 @@
 //! `set_min_collateral`. `dispatch` undoes the writes of a call that fails.
 //!
 //! Rules:
-//! 1. Under runtime 495, one trade buys alpha with the whole charge of a registration, and the block's author gets its
+//! 1. Since runtime 495, one trade buys alpha with the whole charge of a registration, and the block's author gets its
 //!    fee. The top-up's share of the alpha is staked and locked. The rest is destroyed.
 //! 2. A trade that buys collateral must fill within 5 % of the pool's price.
 //! 3. A registration gives the entry the subnet's present drain ratio. The other calls keep the entry's ratio.

@@ -4,7 +4,7 @@
 //! consensus. An `index` names one mechanism of one subnet.
 //!
 //! Rules:
-//! 1. Under runtime 495, each epoch stores the consensus of each mechanism, whether or not liquid alpha is on.
+//! 1. Since runtime 495, each epoch stores the consensus of each mechanism, whether or not liquid alpha is on.
 //! 2. `liquid_alpha_consensus_mode` chooses between that stored consensus and the one that the epoch computes.
 //! 3. A new neuron has a stored consensus of 0.
 

@@ -88,7 +88,7 @@ pub(super) fn act(
 pub(super) fn check_filter(state: &dyn StateRead, filter: Filter, call: &Call) -> Result<(), CallError> {
     let is_allowed = filter.all(|proxy_type| proxies::allows(state, proxy_type, call));
 
-    // Under runtime 495, only a proxy of the type `Any` can make the real account pay fees.
+    // Since runtime 495, only a proxy of the type `Any` can make the real account pay fees.
     let needs_any = matches!(call, Call::SetRealPaysFee { pays_fee: true, .. }) && is_strict(state);
     ensure(is_allowed && (!needs_any || filter == Filter::OPEN), CallError::ProxyFiltered)
 }

@@ -1,4 +1,4 @@
-//! The types of `System.Account` under runtime 495.
+//! The types of `System.Account` since runtime 495.
 //!
 //! Current subtensor wraps a balance in the type `TaoBalance`. Clients with generated code, such as subxt, compare
 //! types, so code that was generated from current metadata needs this wrapper. Code from older metadata, and SDK 9,

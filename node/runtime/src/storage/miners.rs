@@ -1,4 +1,4 @@
-//! Reads the storage items of a subnet's choices under runtime 495: its consensus, and how miners register.
+//! Reads the storage items of a subnet's choices since runtime 495: its consensus, and how miners register.
 
 use crate::BlockState;
 use taonet_chain::{
