@@ -8,7 +8,7 @@ use super::{Genesis, ParamText, ParamTexts};
 use crate::{
     GenesisError,
     encoding::to_borsh,
-    params::{revisions::Revision, runtimes::Runtime},
+    params::revisions::{Revision, RuntimeName},
 };
 use std::{fmt::Display, num::ParseIntError, str::FromStr};
 
@@ -95,13 +95,13 @@ impl Revision {
     }
 }
 
-impl Runtime {
-    /// The runtime that the parameters of a network name. It may be written as `latest`.
+impl RuntimeName {
+    /// The runtime that the parameters of a network name.
     ///
     /// # Errors
     /// This version has no such runtime.
-    pub fn named_in(params: &ParamTexts) -> Result<Option<&'static Runtime>, GenesisError> {
-        let named = params.get(RUNTIME).map(|text| Runtime::parse(&text.0)).transpose();
+    pub fn named_in(params: &ParamTexts) -> Result<Option<RuntimeName>, GenesisError> {
+        let named = params.get(RUNTIME).map(|text| RuntimeName::parse(&text.0)).transpose();
         named.map_err(|why| GenesisError::new(RUNTIME, why, "Use one of these numbers."))
     }
 }
@@ -111,7 +111,7 @@ impl Genesis {
     pub(super) fn take_entries(&mut self) -> Result<(), GenesisError> {
         let params = &mut self.params;
         self.revision = Revision::named_in(params)?;
-        self.runtime = Runtime::named_in(params)?;
+        self.runtime = RuntimeName::named_in(params)?.map(|name| name.under(Revision::LATEST));
         take_number(params, REVISION, self.revision)?;
         take_number(params, RUNTIME, self.runtime.map(|runtime| runtime.number))?;
 
@@ -186,7 +186,7 @@ fn take_number(params: &mut ParamTexts, key: &str, number: Option<impl Display>)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::DevOptions;
+    use crate::{DevOptions, params::runtimes::Runtime};
 
     /// The file of the development preset under runtime 495, with more entries for the network and for its subnet.
     fn file(of_network: &str, of_subnet: &str) -> String {

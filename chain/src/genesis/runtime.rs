@@ -82,11 +82,15 @@ impl Genesis {
         self.runtime.unwrap_or(Runtime::FIRST)
     }
 
-    /// The same network under the rules of `runtime`. What this runtime lacks is left out.
+    /// The same network under the rules of `runtime`. What this runtime lacks is left out. A revision that is too old
+    /// for it is replaced by the newest.
     #[must_use]
     pub fn with_runtime(mut self, runtime: &Runtime) -> Genesis {
         // Stored chains of the first runtime do not name it, and naming it would change their hash.
         self.runtime = Runtime::by_number(runtime.number).filter(|runtime| *runtime != Runtime::FIRST);
+        if !runtime.runs_under(self.revision()) {
+            self = self.with_newest_revision();
+        }
 
         runtime.remove_lacking([&mut self.params, &mut self.new_subnet, &mut self.root.params]);
         if !runtime.emission_gate {

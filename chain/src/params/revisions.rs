@@ -136,10 +136,37 @@ impl Runtime {
     pub const fn runs_under(&self, revision: Revision) -> bool {
         self.number < 608 || revision.has(Correction::Runtime608)
     }
+}
 
-    /// The newest runtime that a network of this revision can follow.
-    pub fn latest_under(revision: Revision) -> &'static Runtime {
-        Runtime::ALL.iter().rfind(|runtime| runtime.runs_under(revision)).unwrap_or(Runtime::FIRST)
+/// A runtime as a user names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RuntimeName {
+    /// The newest runtime that the network's revision has. So its meaning never changes for a stored chain.
+    Latest,
+    /// The runtime with a given number.
+    Number(&'static Runtime),
+}
+
+impl RuntimeName {
+    /// Reads a number, or `latest`.
+    ///
+    /// # Errors
+    /// A sentence that lists the runtimes.
+    pub fn parse(text: &str) -> Result<RuntimeName, String> {
+        if Runtime::is_latest(text) {
+            return Ok(RuntimeName::Latest);
+        }
+        Runtime::parse(text).map(RuntimeName::Number)
+    }
+
+    /// The runtime that the name stands for in a network of this revision.
+    pub fn under(self, revision: Revision) -> &'static Runtime {
+        match self {
+            RuntimeName::Latest => {
+                Runtime::ALL.iter().rfind(|runtime| runtime.runs_under(revision)).unwrap_or(Runtime::FIRST)
+            }
+            RuntimeName::Number(runtime) => runtime,
+        }
     }
 }
 

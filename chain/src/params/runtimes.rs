@@ -271,7 +271,7 @@ impl Runtime {
     }
 
     /// Whether `text` is the word `latest`.
-    pub fn is_latest(text: &str) -> bool {
+    pub(super) fn is_latest(text: &str) -> bool {
         text.trim().eq_ignore_ascii_case("latest")
     }
 

@@ -36,6 +36,7 @@ use taonet_chain::{
     ledger::{accounts::BURN_ACCOUNT, blocks, neurons, params, subnets::ROOT},
     memory::MemoryChain,
     params::revisions::Correction,
+    params::runtimes::Runtime,
     query,
     state::Overlay,
 };
@@ -60,7 +61,9 @@ pub fn scenario(
     start: Start<'_>,
     progress: Progress<'_>,
 ) -> Result<(Comparison, [(Checked, Report); 2]), HarnessError> {
-    let [first, mut second] = both(variants, |variant| variant.of_scenario(checked))?;
+    let mut checked = checked.clone();
+    checked.scenario.setup = checked.scenario.setup.with_runtime(newer_runtime(variants));
+    let [first, mut second] = both(variants, |variant| variant.of_scenario(&checked))?;
     check_length(&first.scenario)?;
 
     // The second run gets the block hashes of the first, and stops at the same height.
@@ -89,6 +92,11 @@ pub fn scenario(
     }
 
     Ok((comparison, [(first, first_report), (second, second_report)]))
+}
+
+/// The newer runtime of the two runs. Both start from it, so that they have the same revision.
+fn newer_runtime([first, second]: &[Variant; 2]) -> &'static Runtime {
+    std::cmp::max_by_key(first.runtime, second.runtime, |runtime| runtime.number)
 }
 
 /// Calls `make` for each variant. An error names the variant in which it occurred.
@@ -168,6 +176,7 @@ pub fn fork(
     variants: &[Variant; 2],
     progress: Progress<'_>,
 ) -> Result<Comparison, HarnessError> {
+    let genesis = &genesis.clone().with_runtime(newer_runtime(variants));
     let [first, second] =
         both(variants, |variant| Ok(MemoryChain::new(&variant.of_fork(genesis, netuid)?)?))?;
 

@@ -79,7 +79,7 @@ fn the_gate_moves_tao_from_the_cheap_subnet_to_the_dear_one() {
     let [dear, cheap] = [0, 1].map(|index| &comparison.subnets[index].emission);
     assert!(cheap.after < cheap.before * 6 / 10, "{cheap:?}");
     assert!((dear.change + cheap.change).abs() < 1_000, "{dear:?} {cheap:?}");
-    assert_eq!((&*comparison.before, &*comparison.after), ("runtime 425", "runtime 495"));
+    assert_eq!((&*comparison.before, &*comparison.after), ("runtime 425", "runtime 608"));
 }
 
 #[test]
@@ -102,6 +102,15 @@ fn a_fork_runs_its_epochs_in_both_variants() {
     assert!(owner.before.abs_diff(40 * 180_000_000) < 1_000_000 && owner.after == 0, "{owner:?}");
     let error = fork(&genesis, 1, u64::MAX, &variants, &mut |_, _| {}).expect_err("too long").to_string();
     assert!(error.contains("at most 100000"), "{error}");
+}
+
+#[test]
+fn a_fork_of_an_earlier_release_is_compared_under_the_newest_runtime() {
+    let older = Runtime::up_to(495);
+    let genesis =
+        Genesis::dev(DevOptions::default()).with_runtime(older).with_revision("4".parse().expect("known"));
+    let variants = [older, Runtime::LATEST].map(|runtime| Variant::new(runtime, Vec::new()));
+    assert_eq!(fork(&genesis, 1, 1, &variants, &mut |_, _| {}).expect("two runs").after, "runtime 608");
 }
 
 #[test]

@@ -4,7 +4,11 @@
 use super::{HarnessError, NetworkSpec, Preset, keys::check_unambiguous};
 use taonet_chain::{
     genesis::{ParamText, ParamTexts, REVISION, dumps},
-    params::{Param, names, revisions::Revision, runtimes::Runtime},
+    params::{
+        Param, names,
+        revisions::{Revision, RuntimeName},
+        runtimes::Runtime,
+    },
 };
 
 /// What the keys mean that a description omits.
@@ -23,7 +27,7 @@ impl Defaults {
     /// The runtime of a description that names none.
     pub(crate) fn runtime(self, preset: Preset, revision: Revision) -> &'static Runtime {
         match (self, preset) {
-            (Defaults::Current, _) => Runtime::latest_under(revision),
+            (Defaults::Current, _) => RuntimeName::Latest.under(revision),
             (Defaults::Old, Preset::Demo) => Runtime::up_to(495),
             (Defaults::Old, _) => Runtime::FIRST,
         }

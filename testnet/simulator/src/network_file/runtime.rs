@@ -4,7 +4,10 @@ use super::{NetworkSpec, Preset};
 use taonet_chain::{
     Genesis, GenesisError,
     genesis::{ParamTexts, REVISION, RUNTIME},
-    params::{revisions::Revision, runtimes::Runtime},
+    params::{
+        revisions::{Revision, RuntimeName},
+        runtimes::Runtime,
+    },
 };
 
 impl NetworkSpec {
@@ -17,21 +20,21 @@ impl NetworkSpec {
     fn checked_runtime(&self) -> Result<&'static Runtime, GenesisError> {
         let network = &self.network;
         let revision = self.revision()?;
-        let is_latest = network.params.get(RUNTIME).is_some_and(|text| Runtime::is_latest(&text.0));
-
-        Ok(match Runtime::named_in(&network.params)? {
-            Some(_) if is_latest => Runtime::latest_under(revision),
-            Some(named) => named,
-            None => network.defaults.runtime(network.preset, revision),
-        })
+        let named = RuntimeName::named_in(&network.params)?.map(|name| name.under(revision));
+        Ok(named.unwrap_or_else(|| network.defaults.runtime(network.preset, revision)))
     }
 
-    /// The same network under the rules of `runtime`. Parameters that this runtime lacks are left out.
+    /// The same network under the rules of `runtime`. Parameters that this runtime lacks are left out, and so is a
+    /// revision that is too old for it.
     #[must_use]
     pub fn with_runtime(mut self, runtime: &Runtime) -> NetworkSpec {
         let subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
         runtime.remove_lacking(subnets.chain([&mut self.network.params, &mut self.network.new_subnet]));
         self.network.params.insert(RUNTIME.to_owned(), runtime.number.into());
+
+        if self.revision().is_ok_and(|revision| !runtime.runs_under(revision)) {
+            self.network.params.remove(REVISION);
+        }
         self
     }
 
@@ -50,7 +53,7 @@ impl NetworkSpec {
     /// Gives `genesis` the network's parameters, its revision and its runtime. The preset `mainnet` also gets the
     /// runtime's live settings.
     pub(super) fn with_rules(&self, genesis: Genesis) -> Result<Genesis, GenesisError> {
-        let mut genesis = genesis.with_revision(self.revision()?).with_runtime(self.checked_runtime()?);
+        let mut genesis = genesis.with_runtime(self.checked_runtime()?).with_revision(self.revision()?);
         genesis.params.extend(self.other_params());
         Ok(if self.network.preset == Preset::Mainnet { genesis.with_live_settings() } else { genesis })
     }
@@ -109,6 +112,9 @@ mod tests {
             assert_eq!(genesis(&format!("revision = {revision}\nruntime = 425")).runtime().number, 425);
         }
         assert_eq!(genesis("revision = 5").runtime().number, 608);
+
+        let chosen = read_setup("revision = 4").expect("valid").with_runtime(Runtime::LATEST);
+        assert_eq!(chosen.genesis(), Ok(genesis("")));
     }
 
     #[test]

@@ -18,7 +18,7 @@ use std::{
     process::ExitCode,
 };
 use taonet_api::ApiError;
-use taonet_chain::params::runtimes::Runtime;
+use taonet_chain::params::revisions::RuntimeName;
 use taonet_orchestrator::{
     disk::Home,
     launch::Options,
@@ -49,8 +49,8 @@ pub(crate) struct Localnet {
     #[arg(value_parser = clap::value_parser!(u16).range(1..65_535))]
     port: u16,
     /// The Bittensor runtime whose rules apply: a version number, or `latest` [default: latest]
-    #[arg(long, value_parser = Runtime::parse)]
-    runtime: Option<&'static Runtime>,
+    #[arg(long, value_parser = RuntimeName::parse)]
+    runtime: Option<RuntimeName>,
     /// Exit immediately; accepted for compatibility with subtensor-localnet
     #[arg(long, hide = true)]
     build_only: bool,

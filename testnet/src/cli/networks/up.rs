@@ -38,7 +38,14 @@ use std::{
     process::ExitCode,
 };
 use taonet_api::{ApiError, proto::Production};
-use taonet_chain::{ConsensusMode, genesis::DEV_NETUID, params::runtimes::Runtime};
+use taonet_chain::{
+    ConsensusMode,
+    genesis::DEV_NETUID,
+    params::{
+        revisions::{Revision, RuntimeName},
+        runtimes::Runtime,
+    },
+};
 use taonet_node::store::Syncs;
 use taonet_orchestrator::{
     base::{Screen, screen::program},
@@ -71,8 +78,8 @@ pub(crate) struct Up {
     preset: Preset,
     /// The Bittensor runtime whose rules apply: 425, 495, 608 or `latest` [default: set by the file or the fork,
     /// otherwise latest]
-    #[arg(long, value_parser = Runtime::parse)]
-    runtime: Option<&'static Runtime>,
+    #[arg(long, value_parser = RuntimeName::parse)]
+    runtime: Option<RuntimeName>,
     /// The built-in subnets to start [default: text,hear,see]. With --bare, or if --run names only `tour`
     /// neurons such as m1, the default is `tour`, unless you also pass --dtao or --preset demo
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["setup", "fork"])]
@@ -200,6 +207,11 @@ fn own_program(text: &str) -> Result<(String, String), &'static str> {
 }
 
 impl Up {
+    /// The runtime that `--runtime` chooses for a new network.
+    fn runtime(&self) -> Option<&'static Runtime> {
+        self.runtime.map(|name| name.under(Revision::LATEST))
+    }
+
     pub(crate) fn run(self, output: Output) -> CommandResult {
         self.check_preset()?;
         if self.dtao && self.subnets().len() < 2 {
@@ -292,7 +304,7 @@ impl Up {
         let production = self.production().unwrap_or(Production::Interval);
         let name = self.named(&origin);
         let syncs = self.syncs();
-        let runtime = self.runtime;
+        let runtime = self.runtime();
         let opening = self.opening();
         let variant = self.variant();
         let new = NewNetwork {
@@ -423,7 +435,7 @@ impl Up {
     fn options(&self, fork: Option<Fork>) -> Result<Options, CliError> {
         let file = self.setup.as_deref().unwrap_or(Path::new("the description"));
         let wrong = |what: String, hint: &str| CliError::new(format!("{}: {what}", file.display()), hint);
-        let source = self.source()?.map(|source| source.under(self.runtime));
+        let source = self.source()?.map(|source| source.under(self.runtime()));
         let setup = source.as_ref().map(Source::setup).transpose()?.map(|setup| self.with_preset(setup));
 
         let default = if self.preset == Preset::Localnet { 2 } else { 4 };

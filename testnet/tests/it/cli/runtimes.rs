@@ -40,6 +40,8 @@ fn a_kept_network_keeps_its_revision_and_a_new_one_has_the_newest() {
     write("");
     assert_eq!(json(&home, &up)["resumed"], true);
     assert_eq!(json(&home, "status")["revision"], 1);
+    assert_eq!(json(&home, &format!("{up} --runtime latest"))["runtime"], 495);
+    assert_says(&printed(&home, &format!("{up} --runtime 608")), "already exists, with --runtime 495");
     assert_says(&printed(&home, "status"), "start a new network");
     for new in [&up, QUIET] {
         json(&home, "down x");

@@ -30,7 +30,7 @@ use std::{
 use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{
     Code, Genesis, Timing,
-    params::{revisions::Revision, runtimes::Runtime},
+    params::revisions::{Revision, RuntimeName},
 };
 use taonet_node::store::Syncs;
 use taonet_simulator::network_file::Preset;
@@ -51,7 +51,7 @@ pub struct Choices {
     /// The first of the three ports.
     pub port: u16,
     /// The runtime of a new chain; `None` for the newest.
-    pub runtime: Option<&'static Runtime>,
+    pub runtime: Option<RuntimeName>,
 }
 
 /// The network after its start.
@@ -102,9 +102,7 @@ pub async fn start(home: &Home, choices: Choices) -> Result<Started, ApiError> {
                 "Pass the same True/False argument as last time, or omit --no-purge.",
             );
         }
-        Some(last)
-            if choices.continues && choices.runtime.is_some_and(|named| last.runtime() != Some(named)) =>
-        {
+        Some(last) if choices.continues && choices.runtime.is_some_and(|name| !has_runtime(last, name)) => {
             return refuse("the stored chain has a different runtime", "Omit --runtime or --no-purge.");
         }
         _ => {}
@@ -164,12 +162,17 @@ fn name(records: &[NetworkRecord], url: &str, port: u16) -> String {
     }
 }
 
+/// Whether a stored chain follows the runtime of this name.
+fn has_runtime(record: &NetworkRecord, name: RuntimeName) -> bool {
+    record.runtime() == record.revision().map(|revision| name.under(revision))
+}
+
 /// Writes the folder of a new localnet. Also returns the lock that marks the folder as unfinished.
 fn create(
     home: &Home,
     id: &str,
     slot_ms: u64,
-    runtime: Option<&Runtime>,
+    runtime: Option<RuntimeName>,
 ) -> io::Result<(NetworkRecord, fs::File)> {
     let options = Options {
         preset: Preset::Localnet,
@@ -180,7 +183,7 @@ fn create(
     };
 
     let mut genesis = Genesis::localnet_image(id.to_owned(), 1, slot_ms)
-        .with_runtime(runtime.unwrap_or(Runtime::LATEST))
+        .with_runtime(runtime.unwrap_or(RuntimeName::Latest).under(Revision::LATEST))
         .with_revision(Revision::LATEST);
     genesis.params.insert("loopback_axons".to_owned(), false.into());
     genesis.params.insert("public_timelocks".to_owned(), true.into());

@@ -151,7 +151,7 @@ impl Up {
 
         let all = [
             ("preset", has_preset.then(|| preset.name().to_owned())),
-            ("runtime", self.runtime.map(|runtime| runtime.number.to_string())),
+            ("runtime", self.runtime().map(|runtime| runtime.number.to_string())),
             ("nodes", self.nodes.map(|nodes| nodes.to_string())),
             ("subnets", is_preset.then(|| self.subnets().join(","))),
             ("consensus", is_preset.then(|| self.consensus.to_string())),
@@ -220,7 +220,10 @@ impl Up {
         // network has now. The last can differ from the first, for example after `taonet net add`.
         let stored = files::read_own(&record.folder().creation_options()).unwrap_or_default();
         let stored: Values = serde_json::from_str(&stored).unwrap_or_default();
-        let wanted = self.values(self.state.as_deref().map(StateFile::read).transpose()?.as_ref())?;
+        let mut wanted = self.values(self.state.as_deref().map(StateFile::read).transpose()?.as_ref())?;
+        if let (Some(name), Some(revision)) = (self.runtime, record.revision()) {
+            wanted.insert("runtime".to_owned(), name.under(revision).number.to_string());
+        }
         let runtime = record.runtime().map(|runtime| runtime.number.to_string()).unwrap_or_default();
         let now = [
             ("preset", record.preset.clone()),
