@@ -14,7 +14,7 @@ const KEYS: &str = r#"?seed = #
 ?share = ['data', '~/a #']
 ?env = { URL = 'http://${api.port}/$${#}' }
 ?start_timeout = '#s'
-?runtime = 608
+?runtime = 495
 ?revision = 2|revision = 3
 [network]
 ?preset = 'sdk'|preset = 'demo'|preset = 'mainnet'|preset = 'localnet'
