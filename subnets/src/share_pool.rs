@@ -482,22 +482,23 @@ mod tests {
 
     #[test]
     fn a_share_that_is_taken_out_leaves_the_denominator_in_one_step() {
-        // A debit of the whole value takes two steps, and can round differently.
-        let differs = (1..200u64).filter(|n| {
-            let mut pool = SharePool::default();
-            let _staying = pool.credit(SafeFloat::ZERO, Alpha::new(386_469_670));
+        let mut pool = SharePool::default();
+        let [.., share] = [18_000_000_014, 386_469_670, 90_000_000_001].map(|amount| {
+            let share = pool.credit(SafeFloat::ZERO, Alpha::new(amount));
             pool.distribute(Alpha::new(1_234_567));
-            let share = pool.credit(SafeFloat::ZERO, Alpha::new(9_000_000_007 * n));
-            pool.distribute(Alpha::new(7_654_321));
-
-            let (before, mut debited) = (pool, pool);
-            assert_eq!(pool.take_out(share), before.value_of(share));
-            assert_eq!(Some(pool.denominator), before.denominator.minus(share));
-            assert_eq!(debited.debit(share, before.value_of(share)), Some(SafeFloat::ZERO));
-            assert_eq!(pool.value, debited.value);
-            pool.denominator != debited.denominator
+            share
         });
-        assert_ne!(differs.count(), 0);
+
+        let (before, mut debited) = (pool, pool);
+        assert_eq!(pool.take_out(share), before.value_of(share));
+        assert_eq!(pool.denominator.mantissa(), 183_864_431_790_011_936_140);
+
+        // A debit of the whole value takes two steps, and rounds differently.
+        assert_eq!(debited.debit(share, before.value_of(share)), Some(SafeFloat::ZERO));
+        assert_eq!(
+            (debited.value, debited.denominator.mantissa()),
+            (pool.value, 183_864_431_790_011_936_134)
+        );
     }
 
     #[test]

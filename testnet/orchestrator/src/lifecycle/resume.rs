@@ -116,7 +116,8 @@ fn prepare(
 ) -> Result<(), ApiError> {
     let programs = Programs::of(options, &record.neurons);
     let programs = programs.map_err(|why| {
-        let remedy = "Check that --setup and --run match this network's neurons, or add --bare if it has none.";
+        let remedy =
+            "Check that --setup and --run match this network's neurons, or add --bare if it has none.";
         ApiError::invalid(why, remedy)
     })?;
     if let Some(note) = programs.note() {

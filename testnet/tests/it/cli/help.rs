@@ -211,7 +211,7 @@ fn on_a_running_network_words_and_topics_are_told_apart() {
         ("validator", "a neuron that judges miners"),
         ("validator trust", "left after clipping"),
         ("stake weight", "tao_weight"),
-        ("emission gate", "runtime 495"),
+        ("emission gate", "takes TAO from subnets"),
         ("emission", "Emission of block"),
     ] {
         let output = explain(&home, words);

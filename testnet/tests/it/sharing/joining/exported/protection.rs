@@ -7,7 +7,7 @@ use crate::{
     support::home::{number, refused, run, said, until},
 };
 use std::{fs, path::Path, process::Command};
-use taonet_chain::{Genesis, Keypair, ethereum::DEV_KEYS};
+use taonet_chain::{Genesis, Keypair, ethereum::DEV_KEYS, params::runtimes::Runtime};
 
 impl Export {
     /// Changes the genesis before the first start.
@@ -31,7 +31,7 @@ fn the_command_of_the_changelog_closes_a_network_of_revision_4() {
     let export = Export::new(None, &format!("--blocks 100ms {}", own_hosts(241, 1)));
     export.edit_genesis(|mut genesis| {
         genesis.params.remove("restrict_dev");
-        genesis.with_revision("4".parse().expect("a revision"))
+        genesis.with_runtime(Runtime::up_to(495)).with_revision("4".parse().expect("a revision"))
     });
     let node = export.start(0);
     let stranger = |line: &str| {
