@@ -306,13 +306,14 @@ impl Wait<'_> {
 
         let height = facts.chain.map_or(0, |chain| chain.height);
         let started = entry.started.unwrap_or(self.began);
+        let lacks_commitment = facts.chain.is_some_and(|chain| chain.lacks_commitment);
         // The first arm that matches wins. `Excused` means paused, or crashed with the user's permission. `Dead`
         // means that the process runs, but its loop has ended.
         match facts.state() {
             State::Excused | State::Hindered => Ok(false),
             // Its transaction is in the mempool, and only needs the block.
             State::Sending if is_block => Ok(false),
-            State::Finished if !is_needed || entry.nonce.is_some() => Ok(false),
+            State::Finished if !is_needed || (entry.nonce.is_some() && !lacks_commitment) => Ok(false),
             _ if !is_needed => Ok(has_slot),
             // A finished program will send nothing more, but its last transaction gets a few blocks.
             State::Finished
