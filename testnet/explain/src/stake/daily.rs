@@ -3,7 +3,7 @@
 //! Rewards come in epochs, and an epoch pays for all blocks since the one before it, even to stake that is newer. So
 //! the rewards are divided by the blocks of those epochs, and not by the age of the stake.
 
-use super::{History, Position, key_in_block};
+use super::{History, Kind, Position, key_in_block};
 use crate::{baskets, worth::if_sold};
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -71,9 +71,13 @@ fn earns_since(held: &Position, state: &dyn StateRead, coldkey: &AccountId) -> O
         blocks.extend(
             subnets::subnet(state, held.netuid).filter(|_| held.is_owner).map(|own| own.registered_at),
         );
-        let hotkeys = stakes::staking_hotkeys(state, coldkey);
-        let is_own =
-            |hotkey: &AccountId| hotkeys.contains(hotkey) && stakes::owner(state, hotkey) == Some(*coldkey);
+
+        // A neuron has earned nothing if it has no stake, and the coldkey has only bought.
+        let has_only_bought = held.trades.iter().all(|trade| matches!(trade.kind, Kind::Bought));
+        let is_own = |hotkey: &AccountId| {
+            stakes::owner(state, hotkey) == Some(*coldkey)
+                && !(has_only_bought && stakes::stake(state, held.netuid, hotkey, coldkey).is_zero())
+        };
         let own = neurons::neurons(state, held.netuid).into_iter().filter(|neuron| is_own(&neuron.hotkey));
         blocks.extend(own.map(|neuron| neuron.registered_at));
     }
