@@ -272,16 +272,16 @@ async fn metagraph(
     client: &Client,
     of: Subnet,
     names: &Names,
-) -> Result<(proto::Metagraph, screens::RootRules), ApiError> {
-    Ok((client.metagraph(of.netuid(names)).await?, screens::RootRules::read(client).await?))
+) -> Result<(proto::Metagraph, screens::NetworkRules), ApiError> {
+    Ok((client.metagraph(of.netuid(names)).await?, screens::NetworkRules::read(client).await?))
 }
 
 async fn subnets(
     client: &Client,
     (): (),
     _: &Names,
-) -> Result<(proto::Subnets, screens::RootRules), ApiError> {
-    Ok((client.subnets().await?, screens::RootRules::read(client).await?))
+) -> Result<(proto::Subnets, screens::NetworkRules), ApiError> {
+    Ok((client.subnets().await?, screens::NetworkRules::read(client).await?))
 }
 
 async fn subnet(client: &Client, of: Subnet, names: &Names) -> Result<proto::Subnet, ApiError> {
@@ -545,7 +545,7 @@ fn claims_json((account, coldkey): &(proto::Account, proto::Coldkey)) -> Value {
         "keep_netuids": coldkey.keep_netuids, "claims": claims })
 }
 
-fn metagraph_json((metagraph, _): &(proto::Metagraph, screens::RootRules), names: &Names) -> Value {
+fn metagraph_json((metagraph, _): &(proto::Metagraph, screens::NetworkRules), names: &Names) -> Value {
     let mut value = json!(metagraph);
     for (uid, neuron) in metagraph.neurons.iter().enumerate() {
         value["neurons"][uid]["name"] = names.get(&neuron.hotkey).into();

@@ -150,7 +150,7 @@ impl Explorer<'_> {
         });
 
         if netuid != 0 {
-            let definition = screens::RootRules::read(self.client).await?.stake_weight();
+            let definition = screens::NetworkRules::read(self.client).await?.stake_weight();
             table.footer = table.footer + " Stake weight is " + definition.as_str() + ".";
         }
         Ok(table)

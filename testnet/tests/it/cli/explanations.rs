@@ -234,7 +234,8 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
         "explain neuron m3",
         &["m3 mined 4.1000 α", "mechanism 0 nothing mined", "in mechanism 0 (use --mechanism N"],
     );
-    net.says("subnets show", &["0.5000 0.0000 2.05", "EMISSION is less than the actual rewards"]);
+    let shown = net.says("subnets show", &["0.5000 0.0000 4.1000", "a weighted mean over the mechanisms"]);
+    assert!(!shown.contains("less than the actual rewards"), "{shown}");
     let epoch = net.json("explain epoch");
     let shared = &epoch["shared"][0];
     let parts = shared["parents"][0][1].as_u64().expect("an amount") + number(shared, "kept");

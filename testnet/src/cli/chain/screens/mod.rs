@@ -18,7 +18,7 @@ pub(crate) use events::{add_hotkeys, argument_unit, event, fields, is_empty_clai
 pub(crate) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
 pub(crate) use parameters::{parameter_range, parameter_value, parameters};
 pub(crate) use subnets::{
-    RootRules, incentive, is_withheld, lock_cost, mechanisms, metagraph, price, rating, scores, subnet,
+    NetworkRules, incentive, is_withheld, lock_cost, mechanisms, metagraph, price, rating, scores, subnet,
     subnet_identity, subnets, weights, why_no_emission, why_zero, withheld,
 };
 

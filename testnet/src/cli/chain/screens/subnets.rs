@@ -16,27 +16,34 @@ use crate::cli::{
     },
 };
 use taonet_api::{ApiError, Client, proto};
-use taonet_chain::{AccountId, params::ParamId};
+use taonet_chain::{
+    AccountId,
+    params::{ParamId, changes::Change},
+};
 use taonet_explain::{epoch::pay::why_no_alpha, screen::SLOW_MOVING_PRICE};
 use taonet_neuron::roles::MinerScore;
 use taonet_subnets::neurons::beliefs::BASELINE_LABEL;
 use taonet_support::layout::pastable;
 
-/// The network's rules about root. A subnet's figures depend on them, but a node does not send them along.
+/// The network's rules about root and mechanisms. A subnet's figures depend on them, but a node does not send them
+/// along.
 #[derive(Clone, Copy)]
-pub(crate) struct RootRules {
+pub(crate) struct NetworkRules {
     /// Whether a slot on root is bought. Otherwise it is free, although root stores a price.
     pub(super) has_priced_slots: bool,
     /// How much one TAO on root adds to a stake weight.
     pub(super) tao_weight: f64,
+    /// Whether a neuron's stored emission is the sum over the mechanisms. Otherwise it is their weighted mean.
+    pub(super) sums_mechanisms: bool,
 }
 
-impl RootRules {
-    pub(crate) async fn read(client: &Client) -> Result<RootRules, ApiError> {
+impl NetworkRules {
+    pub(crate) async fn read(client: &Client) -> Result<NetworkRules, ApiError> {
         let parameters = client.parameters(None).await?;
-        Ok(RootRules {
+        Ok(NetworkRules {
             has_priced_slots: parameters.runtime()?.priced_root_slots,
             tao_weight: figures::ratio(parameters.value(ParamId::tao_weight)?, u64::MAX),
+            sums_mechanisms: parameters.runtime()?.has_change(Change::ExactIncentives),
         })
     }
 
@@ -51,7 +58,7 @@ impl RootRules {
     }
 }
 
-pub(crate) fn subnets((answer, rules): &(proto::Subnets, RootRules), _: &Names) -> String {
+pub(crate) fn subnets((answer, rules): &(proto::Subnets, NetworkRules), _: &Names) -> String {
     let note = MarketNote::of(&answer.subnets);
     // A low moving price means a small share of the new TAO, unless this subnet receives all of it anyway.
     let gets_little_tao =
@@ -106,7 +113,7 @@ fn pool(subnet: &proto::Subnet) -> proto::Pool {
 }
 
 /// Formats a subnet's pool, emissions and settings, followed by its metagraph.
-pub(crate) fn subnet(answer: &(proto::Metagraph, RootRules), names: &Names) -> String {
+pub(crate) fn subnet(answer: &(proto::Metagraph, NetworkRules), names: &Names) -> String {
     let (proto::Metagraph { subnet: Some(subnet), .. }, rules) = answer else { return String::new() };
 
     let mut lines = Fields::new(names).add("subnet", format_args!("{} {}", subnet.netuid, name(subnet)));
@@ -200,7 +207,7 @@ fn root_members(members: &[proto::Neuron], names: &Names) -> String {
 }
 
 /// Formats the neurons of a subnet as a table, with a legend.
-pub(crate) fn metagraph((metagraph, rules): &(proto::Metagraph, RootRules), names: &Names) -> String {
+pub(crate) fn metagraph((metagraph, rules): &(proto::Metagraph, NetworkRules), names: &Names) -> String {
     if metagraph.subnet.as_ref().is_some_and(|subnet| subnet.netuid == 0) {
         return root_members(&metagraph.neurons, names);
     }
@@ -234,9 +241,11 @@ pub(crate) fn metagraph((metagraph, rules): &(proto::Metagraph, RootRules), name
     let mut text =
         wrap("", 0, &pastable(format!("STAKE_WEIGHT is {}. {METAGRAPH_LEGEND}", rules.stake_weight())));
     if split.len() > 1 {
-        let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the actual rewards, \
-                    because each mechanism's share is applied twice, as on mainnet. `taonet explain epoch` shows \
-                    the actual rewards.";
+        let mut note = "INCENTIVE is a weighted mean over the mechanisms.".to_owned();
+        if !rules.sums_mechanisms {
+            note += " EMISSION is less than the actual rewards, because this runtime applies each mechanism's \
+                     share twice. `taonet explain epoch` shows the actual rewards.";
+        }
         text += &wrap(&format!("{} mechanisms: ", split.len()), 14, &pastable(note));
     }
     text += &withheld(metagraph, |_| true);

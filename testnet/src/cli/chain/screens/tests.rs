@@ -8,7 +8,8 @@ const ALICE: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
 const BOB: &str = "5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E";
 const CAROL: &str = "5FLSigC9HGRKVhB9FiEo4Y3koPsNmBmLJbpXg2mp1hXcS59Y";
 
-const RULES: RootRules = RootRules { has_priced_slots: true, tao_weight: 0.1825 };
+const RULES: NetworkRules =
+    NetworkRules { has_priced_slots: true, tao_weight: 0.1825, sums_mechanisms: false };
 
 fn names() -> Names {
     Names::new(&[])
