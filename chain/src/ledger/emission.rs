@@ -95,7 +95,7 @@ pub(crate) fn stored_split(values: &AddedSubnetParams) -> Split {
     Split::from_parts([burn, recycle, owner, validator, miner])
 }
 
-/// A subnet's [`split`] with the part that a fork has copied for Gamma, which only the rounding of a block needs.
+/// A subnet's [`split()`] with the part that a fork has copied for Gamma, which only the rounding of a block needs.
 pub(crate) fn split_with_gamma(state: &dyn StateRead, netuid: u16) -> Split {
     let split = split(state, netuid);
     if split.burn == 0 {

@@ -112,7 +112,7 @@ describe('the overview', () => {
     it('names the runtime and the gate behind “Why?”', async context => {
       context.after(() => page.keyboard.press('Escape'));
       await page.getByRole('button', { name: 'Emission by subnet: why?' }).click();
-      await shows('#why h2', 'runtime 495');
+      await shows('#why h2', 'runtime 608');
       await shows('#answer', 'gate');
     });
 
