@@ -136,7 +136,7 @@ describe('a report', () => {
 
   it('of a comparison says which run it shows', async () => {
     spawnSync(program, 'compare cabal-above-kappa --set kappa=70% --report out/compared'.split(' '), options);
-    for (const [run, variant] of [['before', 'runtime 495'], ['after', 'runtime 495, kappa = 70%']]) {
+    for (const [run, variant] of [['before', 'runtime 608'], ['after', 'runtime 608, kappa = 70%']]) {
       await open(`compared/${run}`);
       const about = await page.textContent('#about');
       assert.ok(about.startsWith(`This is the run ${run} the change: ${variant}.`), about);
