@@ -10,6 +10,8 @@ from bittensor.wallets import Keypair
 KEY = Keypair.create_from_uri("//Staker")
 STAKER = SimpleNamespace(coldkey=KEY, coldkeypub=KEY, hotkey=Keypair.create_from_uri("//Staker_hk"))
 ADDRESS = KEY.ss58_address
+# A claim changes the root stake, and the rounding of its watermark can leave a few RAO owed.
+ROUNDING = 10
 
 
 @pytest.fixture(scope="module")
@@ -69,7 +71,7 @@ def test_a_claim_becomes_root_stake(client, network, owed, by_hotkey):
     result = client.execute(claim, STAKER).raise_for_failure()
     [paid] = [event["attributes"]["tao"] for event in result.events if event["event_id"] == "BasketClaimed"]
     assert stake(client, network.val, 0) - before == paid == pytest.approx(owed, rel=0.01)
-    assert client.read("root_basket_owed", coldkey_ss58=ADDRESS).rao == 0
+    assert client.read("root_basket_owed", coldkey_ss58=ADDRESS).rao < ROUNDING
 
 
 def test_shares_can_be_bought(client, network, owed):
@@ -80,7 +82,7 @@ def test_shares_can_be_bought(client, network, owed):
 def test_root_stake_leaves_with_its_claim_in_one_batch(client, network, owed):
     leave = bt.RemoveStake(netuid=0, hotkey_ss58=network.val, amount_alpha=100, claim=True)
     client.execute(leave, STAKER).raise_for_failure()
-    assert client.read("root_basket_owed", coldkey_ss58=ADDRESS).rao == 0
+    assert client.read("root_basket_owed", coldkey_ss58=ADDRESS).rao < ROUNDING
 
 
 def test_stake_moves_between_subnets(client, network):

@@ -80,7 +80,8 @@ def test_storage_that_no_named_read_uses_shows_the_state(client, lively):
     hotkey, coldkey = lively.neurons[0]["hotkey"], lively.neurons[0]["coldkey"]
     assert query("SubtensorModule", "LastHotkeyEmissionOnNetuid", hotkey, 1) == lively.neurons[0]["emission"] > 0
     assert query("SubtensorModule", "AlphaV2", hotkey, coldkey, 1)["mantissa"] > 0
-    assert query("Commitments", "UsedSpaceOf", 1, hotkey) is None and query("Commitments", "LastCommitment", 1, hotkey)
+    assert query("Commitments", "UsedSpaceOf", 1, hotkey) == {"last_epoch": 0, "used_space": 100}
+    assert query("Commitments", "LastCommitment", 1, hotkey)
     assert query("System", "ParentHash") == query("System", "BlockHash", client.block - 1) != "0x" + "00" * 32
     assert query("EVMChainId", "ChainId") == 1337 and len(query("Aura", "Authorities")) == 1
     burned = query("AlphaAssets", "AlphaBurned", 1)
