@@ -20,6 +20,8 @@
 //!    this chain cannot follow (`usable`). They never reach a genesis, where a later release could give them a
 //!    meaning.
 //! 6. A dump keeps limits that are outside today's ranges (`ranges::UNBOUNDED`). A note lists them.
+//! 7. A dump of runtime 608 has the parts of the owner, the validators and the miners. They become the subnet's split,
+//!    unless the table sets one. The dump does not say what happens to the rest, so that is burned.
 
 use crate::{
     genesis::{
@@ -28,12 +30,15 @@ use crate::{
     },
     params::{Param, ParamId, WhoMaySet, names, ranges, runtimes::Runtime, unused},
 };
-use taonet_subnets::values;
+use taonet_subnets::{emission::split::WHOLE, values};
 
 /// The flag for liquidity of users, which mainnet shows but has switched off.
 const USER_LIQUIDITY: &str = "user_liquidity_enabled";
 
 const STEEPNESS: &str = "alpha_sigmoid_steepness";
+
+/// The entries with which a dump describes the split (rule 7).
+const OF_SPLIT: [&str; 4] = ["owner_emission", "validator_emission", "miner_emission", "gamma_enabled"];
 
 /// Whether these parameters are a dump (rule 3).
 pub fn is_dump(params: &ParamTexts) -> bool {
@@ -97,6 +102,9 @@ pub fn settings(params: &ParamTexts, runtime: &Runtime) -> ParamTexts {
 /// nobody can set get their fixed values.
 pub fn usable(mut params: ParamTexts) -> ParamTexts {
     if is_dump(&params) {
+        let split = split(&params).into_iter().flatten();
+        params.extend(split.map(|(param, part)| (param.name().to_owned(), part.into())));
+
         params.retain(|name, _| !is_unknown(name));
         for (name, text) in &mut params {
             if let Some(value) = fixed_value(name, &text.0) {
@@ -107,12 +115,27 @@ pub fn usable(mut params: ParamTexts) -> ParamTexts {
     params
 }
 
+/// The parameters of the split that a dump describes, with the burned part first (rule 7).
+fn split(params: &ParamTexts) -> Option<[(ParamId, u64); 3]> {
+    if params.keys().any(|name| name.starts_with("split_")) {
+        return None;
+    }
+
+    let [owner, validator, miner, gamma] = OF_SPLIT.map(|name| params.get(name));
+    let part = |text: Option<&ParamText>| text?.0.parse::<u64>().ok();
+    let (owner, validator) = (part(owner)?, part(validator)?);
+    let burn = WHOLE.checked_sub(owner)?.checked_sub(validator)?.checked_sub(part(miner)?)?;
+    gamma.map(|_| {
+        [(ParamId::split_burn, burn), (ParamId::split_owner, owner), (ParamId::split_validator, validator)]
+    })
+}
+
 /// Whether a name may be a parameter of another release. One that is nearly a known name is misspelled instead.
 fn is_unknown(name: &str) -> bool {
     let is_snake_case = name.contains('_') && !name.contains(ends_a_name);
     let is_near = |known: &str| known.len().abs_diff(name.len()) <= 1;
     let is_known = name == USER_LIQUIDITY || entries::OF_SUBNET.contains(&name) || name == "yuma_version";
-    is_snake_case && !is_known && !names::similar(name).is_some_and(is_near)
+    OF_SPLIT.contains(&name) || (is_snake_case && !is_known && !names::similar(name).is_some_and(is_near))
 }
 
 /// The value of something that nobody can set any more, if the entry has another one.
@@ -137,6 +160,11 @@ pub(crate) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool
         _ if is_genesis => None,
         "activity_cutoff" => remark_on_cutoff(params, tempo),
         _ if !is_dump => None,
+        _ if let Some([(_, burn), ..]) = split(params).filter(|_| OF_SPLIT.contains(&name)) => {
+            let note = "the parts of the owner, the validators and the miners in this dump leave a rest, which is \
+                        burned. If the subnet recycles it, set `split_recycle` and the other parts yourself";
+            (burn > 0 && name == OF_SPLIT[0]).then(|| note.to_owned())
+        }
         _ if is_unknown(name) => {
             Some(format!("`{name}` of this dump is ignored: taonet has no such parameter"))
         }
