@@ -19,12 +19,15 @@ NEURONS = {
     "validators": [{"name": "judge", "stake": 10000, "command": False, "sdk": True}],
     "miners": [{"name": "one", "command": False}],
 }
+# Under runtime 608, the mempool refuses outdated weights.
+OLDER = {"runtime": 495} | PINNED
 
 
 @pytest.fixture
-def net():
+def net(request):
+    rules = getattr(request, "param", PINNED)
     with Taonet() as taonet:
-        net = taonet.up(PINNED | {"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **NEURONS}]})
+        net = taonet.up(rules | {"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **NEURONS}]})
         net.set_param("weights_version_key", 7)
         net.epochs(1)
         yield net
@@ -48,6 +51,7 @@ def set_weights(client, net, version_key, wait):
     return done[0], done[1]
 
 
+@pytest.mark.parametrize("net", [OLDER], indirect=True)
 def test_outdated_weights_are_accepted_and_fail_in_their_block(net):
     with bt.Subtensor(net.sdk_url) as client:
         assert set_weights(client, net, 3, wait=False)[0]
@@ -80,7 +84,7 @@ def test_an_epoch_warns_if_the_weights_for_which_it_has_waited_fail_in_their_blo
     once = "taonet weights set -u 1 --uids 1 --weights 1 --version-key 7; sleep 600"
     neurons = {**NEURONS, "validators": [{**NEURONS["validators"][0], "command": once}]}
     with Taonet() as taonet:
-        net = taonet.up(PINNED | {"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **neurons}]})
+        net = taonet.up(OLDER | {"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **neurons}]})
         net.set_param("weights_version_key", 7)
         net.may_lose_weights("judge")
         with bt.Subtensor(net.sdk_url) as client:

@@ -38,13 +38,13 @@ def test_a_bound_has_its_own_error(client, setter, argument, pallet, name):
     assert re.search(rf"'Module': \{{'index': {pallet},", str(client.query(("System", "Events"), [])))
 
 
-def test_a_certificate_that_is_too_long_is_ignored_for_free(client):
+def test_a_certificate_that_is_too_long_is_refused(client):
     keys = [2, BOB.hotkey.ss58_address]
     axon = {"netuid": 2, "version": 1, "ip": 9, "ip_type": 4, "protocol": 4, "placeholder1": 0, "placeholder2": 0}
     for length in [65, 66, 301]:
         call = bt.calls.SubtensorModule.serve_axon_tls(**axon, port=length, certificate=bytes([length % 256]) * length)
-        client.submit_call(call, BOB, signer="hotkey").raise_for_failure()
-        assert client.query(("SubtensorModule", "Axons"), keys)["port"] == length
+        assert client.submit_call(call, BOB, signer="hotkey").success == (length == 65)
+        assert client.query(("SubtensorModule", "Axons"), keys)["port"] == 65
         assert client.query(("SubtensorModule", "NeuronCertificates"), keys)["algorithm"] == 65
 
 

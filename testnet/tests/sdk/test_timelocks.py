@@ -295,7 +295,7 @@ if CLIENT == 11:
         assert "CommitmentRevealFailed" in str(client.query("System.Events"))
         stored = client.query("Commitments.CommitmentOf", 1, HOTKEY)["info"]["fields"]
         assert stored == [{"TimelockRevealFailed": field}] and not client.query("Commitments.TimelockedIndex")
-        with pytest.raises(Exception, match="Only the chain can mark"):
+        with pytest.raises(Exception, match="bad request"):
             client.publish(*stored)
 
 

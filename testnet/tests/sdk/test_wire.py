@@ -94,8 +94,10 @@ def test_unread_answers_have_one_limit_for_all_clients(ask, localnet):
 
 def test_watched_keys_have_one_limit_for_a_connection(ask):
     assert "at most 1024 keys" in str(ask("state_subscribeStorage", ["0x" + "00" * 1000]))
-    assert ask("state_subscribeStorage", ["0x00"] * 1024).startswith("0x")
-    assert len(json.loads(ask.socket.recv())["params"]["result"]["changes"]) == 1024
+    # One subscription has at most 1,000 keys.
+    for count in 1000, 24:
+        assert ask("state_subscribeStorage", ["0x00"] * count).startswith("0x")
+        assert len(json.loads(ask.socket.recv())["params"]["result"]["changes"]) == count
     assert "at most 1024 keys" in str(ask("state_subscribeStorage", ["0x00"]))
 
 
