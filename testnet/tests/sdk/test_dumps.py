@@ -69,12 +69,3 @@ def test_a_dump_loads_unchanged_and_reads_the_same(start, file, runtime):
         dump = form(source)
         assert "40000" in dump and "user_liquidity_enabled" in dump, dump
         assert form(start(*file(dump, runtime))) == dump
-
-
-def test_a_dump_of_608_gives_its_split_and_burns_the_rest(start, file):
-    whole = 2**64 - 1
-    owner, validators, miners = whole // 10, whole // 2, whole // 4
-    parts = {"owner_emission": owner, "validator_emission": validators, "miner_emission": miners}
-    dump = {"user_liquidity_enabled": False, "owner_cut_enabled": True, **parts, "gamma_enabled": False}
-    split = start(*file(str(dump), 608)).taonet("subnets split 1")["weights"]
-    assert split == [whole - sum(parts.values()), 0, owner, validators, miners]

@@ -4,6 +4,7 @@ import bittensor as bt
 import pytest
 from async_substrate_interface.errors import SubstrateRequestException
 from bittensor_wallet import Keypair
+from conftest import PINNED
 
 ALICE, REAL, DELEGATE, POOR = (Keypair.create_from_uri(f"//{name}") for name in ["Alice", "Eve", "Dave", "poor"])
 TAO = 10**9
@@ -83,9 +84,11 @@ def test_the_real_account_pays_for_a_delegate_with_only_the_existential_deposit(
         "Proxy", "RealPaysFeeConsentV1", [DELEGATE.ss58_address, small.ss58_address]
     )
     assert chain.substrate.rpc_request("state_getStorage", [key.to_hex()])["result"] == "0x"
-    with pytest.raises(SubstrateRequestException, match="Inability to pay"):
-        chain.send(small, chain.proxy(DELEGATE, "System.remark", remark="0x01"))
-    chain.send(ALICE, chain.call("Balances.transfer_keep_alive", dest=small.ss58_address, value=500))
+    # Before runtime 608, the delegate needs an account.
+    if PINNED:
+        with pytest.raises(SubstrateRequestException, match="Inability to pay"):
+            chain.send(small, chain.proxy(DELEGATE, "System.remark", remark="0x01"))
+        chain.send(ALICE, chain.call("Balances.transfer_keep_alive", dest=small.ss58_address, value=500))
     before, _ = chain.balances(DELEGATE)
     paid = chain.send(small, chain.proxy(DELEGATE, "System.remark", remark="0x00"))[
         "TransactionPayment.TransactionFeePaid"
@@ -129,8 +132,14 @@ def test_weights_for_several_subnets_through_a_proxy_of_the_hotkey(chain):
     chain.add(validator, POOR, "Weights")
     uid = chain.read("SubtensorModule.Uids", 1, validator.ss58_address)
     rows = {"netuids": [1, 9], "weights": [[(uid, 1)], [(0, 1)]], "version_keys": [0, 0]}
+    errors = ["BatchCompletedWithErrors", "BatchWeightItemFailed"]
+    # Runtime 608 refuses a batch in which one item would fail.
+    if not PINNED:
+        with pytest.raises(SubstrateRequestException, match="HotKeyNotRegisteredInSubNet"):
+            chain.send(POOR, chain.proxy(validator, "SubtensorModule.batch_set_weights", **rows))
+        rows, errors = {name: values[:1] for name, values in rows.items()}, []
     events = chain.send(POOR, chain.proxy(validator, "SubtensorModule.batch_set_weights", **rows))
     assert [name.split(".")[1] for name in events if name.startswith(("Subtensor", "Proxy"))] == [
-        "WeightsSet", "BatchCompletedWithErrors", "BatchWeightItemFailed", "BatchWeightsCompleted", "ProxyExecuted"
+        "WeightsSet", *errors, "BatchWeightsCompleted", "ProxyExecuted"
     ]  # fmt: skip
     assert [tuple(pair) for pair in chain.read("SubtensorModule.Weights", 1, uid)] == [(uid, 65535)]

@@ -93,3 +93,13 @@ def test_each_network_names_its_runtime(client, start):
     with bt.Subtensor(network.url) as older:
         assert older.query(("Taonet", "Runtime")) == 425
         assert error(older, change(1, [], []), ALICE) == "NeedsNewerRuntime"
+
+
+def test_a_pasted_dump_gives_its_split_and_burns_the_rest(start, tmp_path):
+    whole = 2**64 - 1
+    shares = {"owner_emission": whole // 10, "validator_emission": whole // 2, "miner_emission": whole // 4}
+    dump = {"user_liquidity_enabled": False, "owner_cut_enabled": True, **shares, "gamma_enabled": False}
+    file = tmp_path / "network.toml"
+    file.write_text(f'network.authorities = 1\n[[subnet]]\nname = "s"\n[subnet.params]\n{dump}')
+    network = start("--setup", str(file), "--bare", "--blocks", "manual", "--sdk-port", "0")
+    assert network.taonet("subnets split 1")["weights"] == [whole - sum(shares.values()), 0, *shares.values()]
