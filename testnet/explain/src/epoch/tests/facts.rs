@@ -12,7 +12,7 @@ use taonet_chain::{
         epochs::{self, Vectors},
         neurons, null, params, records, stakes, subnets,
     },
-    params::{Param, SubnetParams},
+    params::{Param, SubnetParams, changes::Change},
     state::MemoryState,
 };
 use taonet_subnets::{emission::split::Split, halving::halvings};
@@ -113,6 +113,9 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
     ("in some of the epoch's blocks", Facts::has_changed_emission),
     ("no alpha was allocated", Facts::has_changed_emission),
     ("root's share was recycled, and miners", |facts, _| !added_params::runtime(&facts.before).owner_split),
+    ("was recycled: nobody earned it", |facts, _| {
+        added_params::runtime(&facts.before).has_change(Change::DividendsBySource)
+    }),
     ("in one mechanism, no miner", |facts, _| {
         let is_idle = |index| epochs::incentive(&facts.after, index).iter().all(|one| *one == 0);
         epochs::indices(&facts.after, NETUID).any(is_idle)
