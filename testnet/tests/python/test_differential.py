@@ -475,8 +475,12 @@ def test_a_function_and_a_program_pay_the_same_across_long_and_short_warps(taone
         backend.epochs(1)
         return [row for row in backend.payments(epochs=50) if row.kind == "incentive"]
 
-    on_sim = payments(sim)
-    assert payments(net) == on_sim
+    # An epoch before the program's first weights changes the issuance, and so who gets a block's spare base unit.
+    on_sim, on_net = payments(sim), payments(net)
+    assert [row.alpha for row in on_net] == pytest.approx([row.alpha for row in on_sim], abs=2e-8, rel=0)
+    assert [(row.height, row.neuron, row.received) for row in on_net] == [
+        (row.height, row.neuron, row.received) for row in on_sim
+    ]
     assert [row.neuron for row in on_sim] == ["Alice", "m3", "rig"] * 50
 
 
