@@ -505,7 +505,9 @@ fn exhaustive_a_network_file_gives_the_same_parameters_and_keys() {
     for release in releases() {
         let mut stored = Stored::of(&release);
         fs::remove_dir_all(&stored.network).expect("removed");
-        stored.home.up_in_real_time(&["--setup", &folder(&release).join("network.toml").to_string_lossy()]);
+        // The oldest files name no runtime, and the newest one has another `share_rule`.
+        let file = folder(&release).join("network.toml");
+        stored.home.up_in_real_time(&["--setup", &file.to_string_lossy(), "--runtime", "495"]);
         // The network was running, so the height and most of the metagraph are uncertain.
         for index in [0, 1] {
             stored.reported["setup"][index][1].as_object_mut().expect("an object").remove("height");
