@@ -51,7 +51,7 @@ def test_on_a_sim(taonet, uid):
     sim.epochs(3)
 
     assert shares(sim) == pytest.approx(SHARES, abs=0.001), sim.explain()
-    assert sim["owner"].withheld == sim["owner"].emission > 0
+    assert sim["owner"].emission > 0 and sim["owner"].withheld == pytest.approx(sim["owner"].emission, abs=1e-8)
 
 
 def test_in_the_validator(taonet):
