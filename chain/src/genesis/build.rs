@@ -473,7 +473,7 @@ fn set_params(
 /// The error for a name that is not a parameter's.
 fn unknown_param(field: &str, name: &str) -> GenesisError {
     if let Some(sentence) = dumps::refusal(name) {
-        return GenesisError::new(field, sentence, "Set it to false, or remove it.");
+        return GenesisError::new(field, sentence, "Correct it, or remove it.");
     }
 
     let suggestion = names::similar(name).map(|right| format!("; did you mean `{right}`?"));

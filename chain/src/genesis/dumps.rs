@@ -21,7 +21,8 @@
 //!    meaning.
 //! 6. A dump keeps limits that are outside today's ranges (`ranges::UNBOUNDED`). A note lists them.
 //! 7. A dump of runtime 608 has the parts of the owner, the validators and the miners. They become the subnet's split,
-//!    unless the table sets one. The dump does not say what happens to the rest, so that is burned.
+//!    unless the table sets one. The dump does not say what happens to the rest, so that is burned. Parts
+//!    that are more than the whole are refused.
 
 use crate::{
     genesis::{
@@ -57,6 +58,12 @@ pub fn ends_a_name(letter: char) -> bool {
 
 /// The error for an entry that [`settings`] has kept, if it has a name that dumps use but that is not a parameter.
 pub fn refusal(name: &str) -> Option<String> {
+    if name == OF_SPLIT[0] {
+        return Some(format!(
+            "`{name}` is read only from a pasted dump, where it, `validator_emission` and `miner_emission` must add \
+             up to at most {WHOLE}"
+        ));
+    }
     (name == USER_LIQUIDITY).then(|| format!("`{name}` is always false, because users cannot add liquidity"))
 }
 
@@ -105,7 +112,9 @@ pub fn usable(mut params: ParamTexts) -> ParamTexts {
         let split = split(&params).into_iter().flatten();
         params.extend(split.map(|(param, part)| (param.name().to_owned(), part.into())));
 
-        params.retain(|name, _| !is_unknown(name));
+        // The owner's part stays if the parts are too large, so that it gets its `refusal`.
+        let is_refused = exceeds_the_whole(&params);
+        params.retain(|name, _| !is_unknown(name) || (is_refused && name == OF_SPLIT[0]));
         for (name, text) in &mut params {
             if let Some(value) = fixed_value(name, &text.0) {
                 text.0 = value;
@@ -128,6 +137,12 @@ fn split(params: &ParamTexts) -> Option<[(ParamId, u64); 3]> {
     gamma.map(|_| {
         [(ParamId::split_burn, burn), (ParamId::split_owner, owner), (ParamId::split_validator, validator)]
     })
+}
+
+/// Whether the parts of the split in a dump add up to more than the whole (rule 7).
+fn exceeds_the_whole(params: &ParamTexts) -> bool {
+    let parts = OF_SPLIT.iter().filter_map(|name| params.get(*name)?.0.parse::<u64>().ok());
+    parts.map(u128::from).sum::<u128>() > u128::from(WHOLE)
 }
 
 /// Whether a name may be a parameter of another release. One that is nearly a known name is misspelled instead.
@@ -220,4 +235,28 @@ fn remark_on_cutoff(params: &ParamTexts, tempo: Option<i128>) -> Option<String> 
         _ => Some(read(id.name(), &params.get(id.name())?.0)?.1),
     };
     unused::note_on_cutoff(&value_of, is_dump(params))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The refusals for a dump that gives the owner this part, and a quarter each to validators and miners.
+    fn refusals(owner: u64) -> Vec<String> {
+        let dump = ParamTexts::from([
+            (USER_LIQUIDITY.to_owned(), "false".into()),
+            ("gamma_enabled".to_owned(), "false".into()),
+            ("owner_emission".to_owned(), owner.into()),
+            ("validator_emission".to_owned(), (WHOLE / 4).into()),
+            ("miner_emission".to_owned(), (WHOLE / 4).into()),
+        ]);
+        settings(&usable(dump), Runtime::LATEST).keys().filter_map(|name| refusal(name)).collect()
+    }
+
+    #[test]
+    fn a_dump_is_refused_only_if_its_parts_are_more_than_the_whole() {
+        let rest = WHOLE - WHOLE / 4 * 2;
+        assert_eq!(refusals(rest).len(), 0);
+        assert!(refusals(rest + 1).concat().contains("must add up to at most"));
+    }
 }
