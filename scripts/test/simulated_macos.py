@@ -13,7 +13,7 @@ import sys
 from types import FrameType, ModuleType
 from typing import Any
 
-LINUX_FUNCTIONS = ["sched_getaffinity", "sched_setaffinity", "pidfd_open", "memfd_create", "pipe2", "eventfd"]
+LINUX_FUNCTIONS = {"sched_getaffinity", "sched_setaffinity", "pidfd_open", "memfd_create", "pipe2", "eventfd"}
 LINUX_COMMANDS = {"getent", "ip", "ldd", "nproc", "nsenter", "prlimit", "setsid", "ss", "taskset", "timeout", "unshare"}
 LINUX_FOLDERS = re.compile(r"/(proc|sys|dev/shm)(/|$)")
 
@@ -35,6 +35,13 @@ class SysOnMacOS(ModuleType):
     @property
     def platform(self) -> str:
         return "darwin" if is_ours(sys._getframe(1)) else "linux"
+
+
+class OsOnMacOS(ModuleType):
+    def __getattribute__(self, name: str) -> Any:
+        if name in LINUX_FUNCTIONS and is_ours(sys._getframe(1)):
+            raise AttributeError(f"macOS does not have os.{name}")
+        return super().__getattribute__(name)
 
 
 def refuse_what_macos_lacks(event: str, arguments: tuple[Any, ...]) -> None:
@@ -68,6 +75,5 @@ def pytest_collection_modifyitems(items: list[Any]) -> None:
 
 
 sys.__class__ = SysOnMacOS
+os.__class__ = OsOnMacOS
 sys.addaudithook(refuse_what_macos_lacks)
-for function in LINUX_FUNCTIONS:
-    vars(os).pop(function, None)
