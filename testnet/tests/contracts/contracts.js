@@ -352,7 +352,7 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
     const shown = [payment.txParams.gas, payment.txParams.maxFeePerGas, payment.baseFeePerGas];
     assert.deepEqual(shown.map(BigInt), [21_000n, 10n * RAO, 10n * RAO]);
     assert.deepEqual(transactions.map(one => Boolean(one.simulationFails)), [false, false, true]);
-    assert.match(reason, /^execution reverted: InvalidPrecompileCall/);
+    assert.match(reason, /^execution reverted: PrecompileNotModelled/);
     const receipts = await Promise.all(transactions.map(one => provider.getTransactionReceipt(one.hash)));
     assert.equal(before - await provider.getBalance(bob), receipts.reduce((sum, one) => sum + one.fee, 2n * TAO));
     assert.deepEqual([await provider.getBalance(receiver), await wtao.balanceOf(bob)], [TAO, TAO]);
