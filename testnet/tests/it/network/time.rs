@@ -1,9 +1,6 @@
 //! Tests `taonet dev`, which controls time, on networks of real processes.
 
-use crate::{
-    sharing::joining::Background,
-    support::home::{Home, TAONET, interrupt, nodes, number, run, said, text, until},
-};
+use crate::support::home::{Home, TAONET, interrupt, nodes, number, run, said, text, until};
 use serde_json::Value;
 use std::{
     collections::BTreeSet,
@@ -409,9 +406,13 @@ fn built_in_neurons_do_not_make_a_warp_wait_out_long_slots() {
     home.up(&["--setup", &file.to_string_lossy()]);
     let start = home.height();
 
-    let mut warp = Background::start(&home, &["dev", "warp", "--epochs", "1", "--with-neurons"]);
-    until("the warp ends", || warp.child.try_wait().expect("a process").is_some());
-    assert!(warp.child.wait().expect("it has ended").success(), "{}", warp.said());
+    let mut warp = Command::new(TAONET);
+    warp.args(["dev", "warp", "--epochs", "1", "--with-neurons"]).env("TAONET_HOME", home.0.path());
+    warp.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+    let mut warp = warp.spawn().expect("taonet runs");
+    until("the warp ends", || warp.try_wait().expect("a process").is_some());
+    let ended = warp.wait_with_output().expect("it has ended");
+    assert!(ended.status.success(), "{}", said(&ended));
 
     let validator = &run(&home, "query metagraph")["neurons"][1];
     assert!(validator["name"] == "val" && number(validator, "last_update") > start, "{validator}");
