@@ -83,9 +83,11 @@ while True:
     note(int(client.block))
     time.sleep({pause})
 """
+# Each request is followed by a few single blocks, and then by steps of six. If the requests came at one interval, they
+# could all fall on the same block of a step.
 LISTENS = """
 for header in client.blocks():
-    if header.number % 41 == 0 or not os.path.exists(NOTES):
+    if header.number % 81 in (0, 40) or not os.path.exists(NOTES):
         note(int(client.block) - header.number)
 """
 
