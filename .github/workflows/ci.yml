@@ -18,7 +18,7 @@ jobs:
       matrix:
         part: [main, long]
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     env:
       # The runner has this browser; Ubuntu's package of Chromium only installs a snap.
       CHROMIUM: google-chrome
