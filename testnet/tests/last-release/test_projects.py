@@ -27,8 +27,8 @@ def test_the_python_project_passes(init):
 
 def test_the_rust_project_passes(init, rustc):
     init("rust")
-    # This fails if the manifest no longer finds taonet's crates.
-    run("cargo tree --offline --depth 1")
+    # This fails if the manifest no longer finds taonet's crates. It downloads the versions of the release's lock file.
+    run("cargo tree --depth 1")
 
     library = rustc("src/lib.rs", "target/libmy_subnet.rlib", "--crate-type=lib", "--crate-name=my_subnet")
     rustc("tests/subnet.rs", "target/tests", "--test", f"--extern=my_subnet={library}")
