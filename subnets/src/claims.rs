@@ -1,6 +1,7 @@
-//! Root dividends: how much alpha a coldkey can claim for its stake on root (emission.md section 9).
+//! Root dividends under runtime 425: how much alpha a coldkey can claim for its stake on root (docs/old-releases.md).
+//! Today they go into baskets (`chain/src/extensions/baskets`), which use [`owed`] for their shares.
 //!
-//! Rules:
+//! Rules of runtime 425:
 //! 1. For each subnet, a hotkey has a cumulative *rate*: the alpha earned so far per unit of root stake. Paying a
 //!    dividend only raises this rate, so the entries of the individual stakers need no update.
 //! 2. A coldkey is owed `rate * stake - claimed`, but never less than 0. The amount `claimed` is called the

@@ -1,22 +1,23 @@
 //! How newly emitted TAO and alpha are distributed.
 //!
 //! A block's emission takes these steps; each is a section of emission.md:
-//! 1. [`emissions`]: how much of the block's TAO each subnet gets (section 4);
+//! 1. [`shares`] and [`emissions_by`]: how much of the block's TAO each subnet gets. Its share follows its moving
+//!    price, which [`maturity`] can discount, and then passes the [`gate`] (section 4);
 //! 2. [`terms`]: how much of a subnet's TAO becomes liquidity in its pool, and how much buys alpha (section 5);
-//! 3. [`accrue`]: how the subnet's new alpha is split among owner, miners, validators and root, and saved until the
+//! 3. [`split`]: how the subnet's new alpha is divided among owner, miners, validators and root, and saved until the
 //!    epoch (section 6);
 //! 4. [`dividends`]: how the epoch pays validators, their parent hotkeys and their nominators (section 8).
 //!
-//! Runtime 495 passes the shares of step 1 through a [`gate`], and replaces step 3 by the owner's [`split`].
+//! Root dividends are not paid directly. They go into a validator's basket, from which its stakers claim them
+//! (baskets.md).
 //!
-//! Root dividends are not paid directly; stakers claim them later: [`crate::claims`].
-//!
-//! Amounts are rounded down when they are converted from fixed point to integers. The remainder is never minted.
+//! In steps 1 and 2, amounts are rounded down when they are converted from fixed point to integers. Steps 3 and 4
+//! divide whole amounts, and lose no unit.
 //!
 //! These are pure functions. `chain/src/step/coinbase.rs` calls steps 1 to 3 in every block, and `payout.rs` beside it
 //! calls step 4. Their results enter the state, so even the order of two multiplications is part of consensus.
 //! Fixed-point `mul` rounds down, `sub` of an unsigned type stops at 0, and `div` by 0 gives 0; the code relies on the
-//! last two instead of checking. "Runtime 495" is a version of subtensor's rules, which a network may follow.
+//! last two instead of checking.
 
 pub mod dividends;
 pub mod gate;
@@ -50,10 +51,11 @@ fn fraction_of_u16(parts: u16) -> U96F32 {
     U96F32::from_ratio(parts, u16::MAX)
 }
 
-/// How the TAO of a block is shared among subnets. The variants are Bittensor's current rule and its two predecessors.
+/// How the TAO of a block is shared among subnets. The default is Bittensor's rule, and the others are rules that it
+/// had earlier.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ShareRule {
-    /// In proportion to the moving price. In force from February to autumn 2025, and again under runtime 608.
+    /// In proportion to the moving price, after its [`Candidate::discount`].
     Price,
     /// In proportion to the net flow of TAO into the subnet. In force from November 2025 to June 2026.
     Flow(FlowRule),
@@ -72,7 +74,7 @@ pub struct Candidate {
     /// The fraction of the moving price that does not count for the share; see [`maturity`].
     pub discount: U64F64,
     /// The fraction of the last tempo's miner incentive that the subnet owner's keys earned. The chain withholds that
-    /// incentive.
+    /// incentive. Only [`ShareRule::PriceAndMiners`] reads this.
     pub miner_burned: U96F32,
     /// Whether governance allows the subnet to get TAO.
     pub emission_enabled: bool,
@@ -114,7 +116,7 @@ pub fn shares(rule: ShareRule, candidates: &[Candidate]) -> Vec<U64F64> {
 
 /// Each subnet's part of `emission`, in RAO with 32 fraction bits (emission.md section 4).
 ///
-/// By default, the share of a subnet is proportional to `moving_price * (1 - miner_burned)`; see [`Candidate`].
+/// By default, the share of a subnet is proportional to its discounted moving price. No [`gate`] applies here.
 ///
 /// `candidates` has one entry per eligible subnet, by ascending netuid. The caller decides which subnets are eligible.
 pub fn emissions(rule: ShareRule, emission: Tao, candidates: &[Candidate]) -> Vec<U96F32> {
@@ -162,8 +164,8 @@ fn sum(parts: impl Iterator<Item = U64F64>) -> U64F64 {
     parts.fold(U64F64::ZERO, U64F64::add)
 }
 
-/// Each block adds TAO and alpha to a subnet's pool. This rule caps the added alpha. The variants are Bittensor's
-/// current rule and its two predecessors.
+/// Each block adds TAO and alpha to a subnet's pool. This rule caps the added alpha. The default is Bittensor's rule,
+/// and the others are rules that it had earlier.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum InjectionRule {
     /// If `price < emission / block_emission`, the cap is `block_emission`, taken as an amount of alpha. Otherwise
@@ -201,7 +203,7 @@ pub struct Terms {
 /// The input of [`terms`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TermsInput {
-    /// The TAO that the subnet gets in this block, from [`emissions`].
+    /// The TAO that the subnet gets in this block, from [`emissions_by`].
     pub emission: U96F32,
     /// The TAO of the whole block; only the historic rules read it.
     pub block_emission: Tao,
@@ -217,15 +219,12 @@ pub struct TermsInput {
 /// (emission.md section 5).
 ///
 /// TAO and alpha enter the pool together, at the current price. `rule` caps the alpha. If the cap is reached, the
-/// remaining TAO (the *excess*) buys alpha instead. The current cap is `root_proportion * alpha_emission`, and
+/// remaining TAO (the *excess*) buys alpha instead. The default cap is `root_proportion * alpha_emission`, and
 /// `root_proportion` shrinks as the subnet issues more alpha. So liquidity grows fast in a young subnet and slowly in
 /// an old subnet.
 ///
-/// The terms of all subnets are computed before any is applied. To apply them, the ledger calls [`Pool::reweigh`], buys
-/// alpha with the excess, and then calls [`Pool::deposit`].
-///
-/// [`Pool::reweigh`]: crate::pool::Pool::reweigh
-/// [`Pool::deposit`]: crate::pool::Pool::deposit
+/// The terms of all subnets are computed before any is applied. To apply them, the chain buys alpha with the excess,
+/// and then adds the liquidity with [`Reservoir::inject`](crate::pool::Reservoir::inject).
 pub fn terms(rule: InjectionRule, input: &TermsInput) -> Terms {
     let price: U96F32 = input.price.convert();
     let alpha_out = U96F32::from_int(input.alpha_emission.units());
@@ -262,7 +261,7 @@ pub struct Accrual {
     pub recycled: Alpha,
 }
 
-/// Splits the alpha that a subnet emits in one block (emission.md section 6).
+/// Only for runtime 425: splits the alpha that a subnet emits in one block. Today's rule is [`split::Split::divide`].
 ///
 /// The owner's cut comes first. Half of the rest goes to miners, and half to validators. The fraction `root_proportion`
 /// of the validators' half goes to root's stakers instead. Each part is rounded down, so a few base units per block go

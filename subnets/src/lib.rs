@@ -10,11 +10,11 @@
 //! 3. [`yuma`]: once per tempo, an epoch turns validators' weights into incentive for miners and dividends for
 //!    validators.
 //! 4. [`pool`]: the market between TAO and the alpha of a subnet.
-//! 5. [`share_pool`]: the stake that all stakers of a hotkey own together. [`claims`]: dividends of root's stakers.
-//!    [`locks`]: locked alpha and the conviction that it gives.
+//! 5. [`share_pool`]: the stake that all stakers of a hotkey own together. [`claims`]: how runtime 425 pays root's
+//!    stakers. [`locks`]: locked alpha and the conviction that it gives.
 //! 6. [`registration`]: the cost of registering a neuron or a subnet, and which neuron or subnet is evicted when there
 //!    is no room.
-//! 7. Choices of a subnet under runtime 495: [`null`] consensus instead of Yuma, and [`collateral`] for registrations.
+//! 7. Choices of a subnet: [`null`] consensus instead of Yuma, and [`collateral`] for registrations.
 //!
 //! [`neurons`] covers the off-chain side of a subnet: the behavior of miners and validators. The modules above do not
 //! depend on it.

@@ -180,8 +180,8 @@ impl Pool {
     ///
     /// Returns false if a weight would be out of range. The weights then do not change, and nothing may be deposited.
     ///
-    /// Reweighing and depositing are separate steps because the protocol buys alpha between them, with the new weights
-    /// and the old reserves (emission.md section 5).
+    /// [`Reservoir::inject`] deposits right afterwards. The two are separate steps because runtime 425 buys alpha
+    /// between them, with the new weights and the old reserves.
     #[must_use = "a rejected injection must not be deposited"]
     pub fn reweigh(&mut self, tao: Tao, alpha: Alpha) -> bool {
         let alpha_reserve = self.alpha.units();
@@ -234,8 +234,8 @@ impl Pool {
     }
 
     /// The fraction of the output reserve that remains after a trade. `net` is the trade's input without the fee. The
-    /// result is `(reserve_in / (reserve_in + net))^(weight_in / weight_out)`, floored to 2^-64 and capped at 1
-    /// (pools.md section 4).
+    /// result is `(reserve_in / (reserve_in + net))^(weight_in / weight_out)`, floored to 2^-64 and capped at 1. Only
+    /// the trades of old runtimes use it ([`Rounding::ForTrader`]).
     pub fn remaining_factor(&self, side: Side, net: u64) -> U64F64 {
         let [(reserve, weight_in), (_, weight_out)] = self.sides(side);
         let grown = reserve.saturating_add(net);

@@ -9,17 +9,13 @@
 //! 6. The denominator changes first, and the share follows what it has really gained or lost. So the shares never add
 //!    up to more than `D`. A withdrawal leaves no share that is worth nothing, and the last one closes the pool.
 //!
-//! [`SharePool::credit`] and [`SharePool::debit`] follow these rules. The runtimes 425 and 495 use `deposit`,
-//! `withdraw` and `leave`, which lack rule 6. That has two consequences:
-//! - If `D > 0` but `V = 0`, a deposit gets no share. Callers must check [`SharePool::accepts`] first.
-//! - The denominator is larger than a single share but also has only 21 digits, so it is rounded more coarsely. It can
-//!   therefore drift away from the sum of the shares. After nearly all stake has left a large pool, the total value of
-//!   the remaining shares can differ from `V` by a few units ([`SharePool::rounding`]).
+//! [`SharePool::credit`] and [`SharePool::debit`] follow these rules. If `D > 0` but `V = 0`, a deposit gets no share,
+//! so callers check [`SharePool::accepts`] first.
 //!
-//! For those runtimes, two safeguards keep rounding errors from creating alpha. If the shares of a nearly empty pool
-//! are worth slightly more than `V`, each dividend multiplies the excess. The first safeguard caps the value of a share
-//! at `V`. The second safeguard tracks the precise sum of all shares. If the excess grows beyond [`EXCESS_TOLERANCE`],
-//! that sum replaces the denominator.
+//! Two safeguards keep rounding errors from creating alpha in a pool that has not always followed rule 6 (see
+//! [`SharePool::deposit`]). If the shares of a nearly empty pool are worth slightly more than `V`, each dividend
+//! multiplies the excess. The first safeguard caps the value of a share at `V`. The second safeguard tracks the precise
+//! sum of all shares. If the excess grows beyond [`EXCESS_TOLERANCE`], that sum replaces the denominator.
 //!
 //! The ledger (`chain/src/ledger/stakes.rs`) stores one `SharePool` for each subnet and hotkey, and each staker's share
 //! in a table of its own. So methods take a staker's current share and return the new one, which the caller must store.
@@ -167,7 +163,11 @@ impl SharePool {
         value
     }
 
-    /// [`SharePool::credit`] under the runtimes 425 and 495.
+    /// [`SharePool::credit`] under the runtimes 425 and 495, which lack rule 6. `credit` uses it for an empty pool.
+    ///
+    /// The denominator is larger than a single share but also has only 21 digits, so it is rounded more coarsely.
+    /// Without rule 6, it can therefore drift away from the sum of the shares. After nearly all stake has left a large
+    /// pool, the total value of the remaining shares can differ from `V` by a few units ([`SharePool::rounding`]).
     #[must_use = "the share must be stored"]
     pub fn deposit(&mut self, share: SafeFloat, amount: Alpha) -> SafeFloat {
         let is_empty = self.denominator.is_zero();

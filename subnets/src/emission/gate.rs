@@ -1,4 +1,4 @@
-//! The emission gate of runtime 495: subnets with a small share of the TAO lose a part of it (emission.md section 4.2).
+//! The emission gate: subnets with a small share of the TAO lose a part of it (emission.md section 4.2).
 //!
 //! Rules:
 //! 1. The *bar* is the share of one subnet, which [`Gate::bar`] chooses. It is chosen anew every [`BAR_INTERVAL`]

@@ -1,4 +1,4 @@
-//! How the depth and the age of a pool's TAO discount a subnet's moving price, under runtime 608.
+//! How the depth and the age of a pool's TAO discount a subnet's moving price.
 //!
 //! TAO that has recently entered a pool is *immature*. It matures exponentially, with a half-life of 14 days. With `T`
 //! the pool's TAO and `U` the immature part, a subnet's moving price counts with the factor `(T - λ * U) / (T + K)`.

@@ -1,4 +1,4 @@
-//! The owner's split of runtime 495: who gets the alpha that a subnet emits (emission.md section 6).
+//! The owner's split: who gets the alpha that a subnet emits (emission.md section 6).
 //!
 //! Rules:
 //! 1. A *split* has five parts, which add up to [`WHOLE`]: alpha that is burned, alpha that is recycled, and the alpha

@@ -1,4 +1,4 @@
-//! The reservoir of runtime 495: liquidity of the protocol that waits until it fits a pool (emission.md section 5.2).
+//! The reservoir: liquidity of the protocol that waits until it fits a pool (emission.md section 5.2).
 //!
 //! Rules:
 //! 1. New liquidity joins what waits already. All of it enters the pool if the pool's weights can keep the price.

@@ -92,7 +92,7 @@ pub struct Pricing {
 }
 
 impl Pricing {
-    /// The newest rules, with this fee.
+    /// Today's rules, with this fee.
     pub const fn new(fee_rate: u16) -> Pricing {
         Pricing { fee_rate, rounding: Rounding::ForPool }
     }

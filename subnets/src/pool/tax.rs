@@ -1,4 +1,4 @@
-//! The tax on a pool's liquidity, which runtime 608 takes in every block.
+//! The tax on a pool's liquidity, which the chain takes in every block.
 //!
 //! Both reserves lose the same fraction, so the price stays. The fractions of a year's blocks compound to the yearly
 //! rate. A reserve never falls below the minimum that a trade needs.

@@ -119,10 +119,10 @@ pub enum Rounding {
     /// The miners' amounts add up to their budget. Dividends and `emission` are those of an epoch without budgets: they
     /// only serve as proportions and for pruning.
     MinersExact,
-    /// Under runtime 495: all amounts add up to the budgets.
+    /// Only for runtime 495: all amounts add up to the budgets.
     Exact,
-    /// Under runtime 495: each amount is rounded down, as in an epoch without budgets. The miners' budget must be half
-    /// of the emission.
+    /// Only for runtime 495: each amount is rounded down, as in an epoch without budgets. The miners' budget must be
+    /// half of the emission.
     Down,
 }
 

@@ -9,9 +9,9 @@
 //! netuids never get an epoch. For `n` subnets with the tempo `T`, the limit must be at least `ceil(n / T)`. The
 //! documentation of the test module derives this bound.
 //!
-//! Under runtime 495, the chain's `step.rs` makes two more calls before `enter_block`. It calls `demand_if_overdue`
-//! before it opens timelocked weights, and `limit_wait` right before the epochs. Both make an overdue epoch due by
-//! setting `pending_epoch_at`.
+//! An epoch is *overdue* once more than a tempo has passed since the last one that ran. So the chain's `step.rs` makes
+//! two more calls before `enter_block`. It calls `demand_if_overdue` before it opens timelocked weights, and
+//! `limit_wait` right before the epochs. Both make an overdue epoch due by setting `pending_epoch_at`.
 
 /// After this many blocks without an epoch, an epoch is due regardless of the tempo.
 const MAX_BLOCKS_WITHOUT_STEP: u64 = 50_400;
@@ -63,15 +63,15 @@ impl Counters {
                 || block.saturating_sub(self.last_epoch_block) >= u64::from(self.tempo))
     }
 
-    /// Runtime 495 makes an epoch due once more than a tempo has passed since the last one that ran, even if the tempo
-    /// was set in between. This applies that rule in `block`, to the blocks that are counted already.
+    /// Makes an epoch due in `block` if more than a tempo has passed since the last one that ran, even if the tempo was
+    /// set in between. Only the blocks that are counted already matter.
     pub fn demand_if_overdue(&mut self, block: u64) {
         if self.tempo != 0 && self.blocks_since_last_step > self.tempo.into() {
             self.pending_epoch_at = block;
         }
     }
 
-    /// Prepares [`Counters::enter_block`] under runtime 495: `block` counts for [`Counters::demand_if_overdue`], and
+    /// Prepares [`Counters::enter_block`]: `block` counts for [`Counters::demand_if_overdue`], and
     /// `blocks_since_last_step` stops at one block above the tempo.
     pub fn limit_wait(&mut self, block: u64) {
         // Count this block only for the check, because `enter_block` counts it afterwards.
@@ -130,8 +130,8 @@ impl Counters {
             .then(|| self.last_epoch_block.saturating_add(u64::from(self.tempo)).saturating_sub(block))
     }
 
-    /// In how many blocks an epoch is due because none has run for too long, whatever the schedule says. With
-    /// `after_tempo`, as under runtime 495, that is after more than a tempo.
+    /// In how many blocks an epoch is due because none has run for too long, whatever the schedule says. That is after
+    /// more than a tempo. Only runtime 425 lacks `after_tempo`, and waits for more than 50,400 blocks.
     pub fn blocks_until_overdue(&self, after_tempo: bool) -> u64 {
         let limit = if after_tempo { self.tempo.into() } else { u64::MAX };
         limit.min(MAX_BLOCKS_WITHOUT_STEP).saturating_sub(self.blocks_since_last_step) + 1

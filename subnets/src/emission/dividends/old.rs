@@ -1,4 +1,4 @@
-//! How the runtimes 425 and 495 pay validators and their parents (emission.md section 8).
+//! How the runtimes 425 and 495 pay validators and their parents (docs/old-releases.md).
 //!
 //! They differ from today's rules in these points:
 //! 1. A dividend is shared with the parents first, and rounded down. Each hotkey's sum is then split into an alpha part
