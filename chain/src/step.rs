@@ -16,11 +16,8 @@
 //! 9. On subnets whose epoch was due, requested changes of child keys take effect if their cool-down is over.
 //! 10. The extensions do their work ([`hooks`]).
 //!
-//! Before runtime 608, step 6 follows step 9. Runtime 425 has no baskets: there the parent block's hash selects a few
-//! coldkeys, and their root dividends are claimed.
-//!
-//! Then the timelocked fields of commitments that are due are decrypted (`timelocks`). That needs the block's
-//! timestamp, which the step itself does not know.
+//! After the step, the timelocked fields of commitments that are due are decrypted (`timelocks`). That needs the
+//! block's timestamp, which the step itself does not know.
 
 mod coinbase;
 mod epochs;
@@ -134,7 +131,7 @@ pub fn step_observed(
         events.extend(pay_out(state, &mut live, due, block.number, epoch, observer));
     }
 
-    // Stakers on root earn dividends from every subnet. Each block settles a few of them, which trades with the pools.
+    // Stakers on root earn dividends from every subnet. Each block settles those of one hotkey.
     let settles_last = old_rules::pools::settles_last(state);
     if !settles_last {
         store(state, &live);
@@ -158,6 +155,7 @@ pub fn step_observed(
         }
     }
 
+    // Only old runtimes settle root dividends this late.
     if settles_last {
         events.extend(settle_root_dividends(state, block, &network, observer));
     }
@@ -166,6 +164,7 @@ pub fn step_observed(
     events
 }
 
+/// Moves the waiting root dividends of one hotkey into its basket. Runtime 425 has no baskets, and claims instead.
 fn settle_root_dividends(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -241,7 +240,7 @@ fn store(state: &mut Overlay<'_>, live: &[LoadedSubnet]) {
     }
 }
 
-/// Applies `rule` to the epoch counters of all subnets except root, if the runtime makes late epochs overdue.
+/// Applies `rule` to the epoch counters of all subnets except root, to make their overdue epochs due.
 fn hurry_epochs(state: &dyn StateRead, live: &mut [LoadedSubnet], rule: impl Fn(&mut Counters)) {
     if !added_params::runtime(state).overdue_after_tempo {
         return;
@@ -323,13 +322,13 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
             _ => rule.decayed(subnet.burn, block),
         };
 
-        // Root's registration counter is reset whenever root's epoch is due. That epoch becomes due in block 100 and
-        // stays due, because it never runs. So the counter is reset in every later block too (matches subtensor).
-        // Since runtime 495 it is reset once per tempo.
+        // Root's registration counter is reset once per tempo.
         let is_new_interval = || {
             if added_params::runtime(state).priced_root_slots {
                 block.checked_rem(params.tempo.into()).is_none_or(|blocks| blocks == 0)
             } else {
+                // Runtime 425 resets it whenever root's epoch is due. That epoch never runs, so it is due in every
+                // block from 100 on (matches subtensor).
                 subnet.clock.counters(params.tempo).due(block)
             }
         };
@@ -371,10 +370,11 @@ fn adjust_price(
     }
 }
 
-/// Claims the root dividends of up to `count` coldkeys, which are drawn using the parent block's hash (emission.md
-/// section 9). A claim that fails is skipped. If `payout_rule` is `fair`, all coldkeys are drawn equally often, and a
-/// drawn coldkey without root stake is removed from the list of claimants. No fee pays for these claims, so together
-/// they may read only `MAX_CLAIM_ENTRIES` entries. One coldkey may use at most a fifth of that limit.
+/// Only for runtime 425: claims the root dividends of up to `count` coldkeys, which are drawn using the parent block's
+/// hash (docs/old-releases.md). A claim that fails is skipped. If `payout_rule` is `fair`, all coldkeys are drawn
+/// equally often, and a drawn coldkey without root stake is removed from the list of claimants. No fee pays for these
+/// claims, so together they may read only `MAX_CLAIM_ENTRIES` entries. One coldkey may use at most a fifth of that
+/// limit.
 fn claim_automatically(
     state: &mut Overlay<'_>,
     parent: &Hash,

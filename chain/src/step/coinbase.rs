@@ -1,36 +1,22 @@
 //! The emission of a block: its TAO, and the alpha of each subnet (emission.md sections 4 to 6 and 10).
 //!
 //! Rules:
-//! 1. First the *terms* of all subnets are computed: how much TAO and alpha each subnet gets. Then the terms are
+//! 1. The subnets share the block's TAO by their moving prices. A price can count for less if its pool is shallow, or
+//!    if the pool's TAO is recent (`ledger/maturity.rs`). The emission *gate* then cuts the small shares in favor of
+//!    the large ones.
+//! 2. The *terms* of all subnets are computed first: how much TAO and alpha each subnet gets. Then the terms are
 //!    applied subnet by subnet, in the order of netuids.
-//! 2. The *credit* is the block's new TAO that is not yet in any account. TAO moves from the credit to a subnet's
-//!    account before it is added to the subnet's pool. TAO stays in the credit if the deposit fails or if no subnet is
-//!    entitled to it.
-//! 3. An *injection* puts a subnet's TAO and new alpha into its pool, in three steps. First, the pool's weights are
-//!    adjusted for the new liquidity. Second, the chain buys alpha with the *excess*, which is the TAO that does not
-//!    become liquidity. The reserves still have their old values during this purchase. Third, the liquidity is added to
-//!    the reserves.
-//! 4. After all injections, each subnet's alpha is set aside for its participants.
+//! 3. The *credit* is the block's new TAO that is not yet in any account. TAO moves from the credit to a subnet's
+//!    account before it is added to the subnet's pool. It stays in the credit if no subnet is entitled to it, if the
+//!    deposit fails, or if the pool refuses the chain's purchase.
+//! 4. An *injection* puts a subnet's TAO and new alpha into its pool, in two steps. First, the chain buys alpha with
+//!    the *excess*, which is the TAO that does not become liquidity. Then the liquidity joins the subnet's *reservoir*,
+//!    and as much of it enters the pool as fits without moving the price.
+//! 5. After all injections, the owner's *split* divides each subnet's new alpha. What it does not burn or recycle is
+//!    set aside for the subnet's participants.
 //!
-//! Runtime 495 changes three things:
-//! 5. The shares of the TAO pass the emission gate.
-//! 6. The chain buys first, and the TAO of a refused purchase stays in the credit. Then the liquidity goes through the
-//!    subnet's reservoir.
-//! 7. The owner's split divides the alpha.
-//!
-//! Under runtime 608, the depth and the age of a pool's TAO can discount its moving price (`ledger/maturity.rs`).
-//!
-//! Two parameters select how the TAO is shared and how it is injected. Their older values make it possible to replay
-//! earlier blocks of mainnet:
-//!
-//! | parameter | value | in force on mainnet |
-//! | --- | --- | --- |
-//! | `share_rule` | `price` | February to autumn 2025, and under runtime 608 |
-//! | | `flow` | November 2025 to June 2026 |
-//! | | `price_and_miners` | under runtimes 425 and 495 |
-//! | `injection_rule` | `block_emission` | February to autumn 2025 |
-//! | | `alpha_emission` | November 2025 to June 2026 |
-//! | | `root_proportion` | since 22 June 2026 |
+//! The parameters `share_rule` and `injection_rule` can select mainnet's earlier rules instead, so that its old blocks
+//! can be replayed (emission.md section 4.1).
 
 use super::{LoadedSubnet, StepEvent, StepObserver, root_tao};
 use crate::{
@@ -118,7 +104,7 @@ pub(super) fn run(
         live.subnet.alpha_out = live.subnet.alpha_out.saturating_add(emission);
         live.subnet.last.alpha_out = emission;
 
-        // Runtime 495 lets the owner choose how that alpha is split. Before, the split was the same everywhere.
+        // The owner chooses how that alpha is split.
         let issued = issued(live, reservoirs.get(&live.netuid));
         let accrual = if runtime.owner_split {
             let split = emission::split_with_gamma(state, live.netuid);
@@ -127,6 +113,7 @@ pub(super) fn run(
             let proportion = proportion(issued.saturating_sub(recycled));
             divide(state, live, split, proportion, root_sells, observer)
         } else {
+            // Under runtime 425, the split is the same on all subnets.
             let owner_cut = live.params.owner_cut_enabled.then_some(network.subnet_owner_cut);
             accrue(emission, owner_cut, proportion(issued), root_sells)
         };
@@ -145,7 +132,7 @@ fn issued(live: &LoadedSubnet, reservoir: Option<&Reservoir>) -> Alpha {
 /// its tiny share can be the bar, and the overflow of all the others would give it nearly all TAO.
 const MANY_SUBNETS: usize = 100;
 
-/// The shares behind the emission gate, if the runtime has one.
+/// The shares after they have passed the emission gate.
 fn pass_gate(
     state: &mut Overlay<'_>,
     block: u64,
@@ -210,8 +197,8 @@ fn candidate(state: &dyn StateRead, live: &LoadedSubnet, discounting: Discountin
     }
 }
 
-/// Puts a subnet's TAO and new alpha into its pool. `left` is the part of the block's TAO that is not placed yet. From
-/// runtime 495 on, a subnet has a `reservoir`, in which liquidity waits while the pool cannot take it.
+/// Puts a subnet's TAO and new alpha into its pool. `left` is the part of the block's TAO that is not placed yet.
+/// Liquidity waits in the `reservoir` while the pool cannot take it.
 fn inject(
     state: &mut Overlay<'_>,
     live: &mut LoadedSubnet,
@@ -226,8 +213,8 @@ fn inject(
     let mut tao_in = Tao::new(terms.tao_in.to_u64());
     let mut alpha_in = Alpha::new(terms.alpha_in.to_u64());
 
-    // New liquidity must not move the price, so the pool's weights are adjusted for it. If that is impossible, the
-    // pool gets none.
+    // Only runtime 425 has no reservoir. It adjusts the pool's weights before the purchase, so that the new liquidity
+    // does not move the price. If that is impossible, the pool gets none.
     if reservoir.is_none() && !subnet.pool.reweigh(tao_in, alpha_in) {
         tao_in = Tao::ZERO;
         alpha_in = Alpha::ZERO;
@@ -245,7 +232,7 @@ fn inject(
     }
     observer.note(StepEvent::Placed { netuid, tao_in, alpha_in, spent, bought, refused });
 
-    // Only now do the reserves grow.
+    // Only now do the reserves grow. The reservoir adjusts the pool's weights, so that the price stays the same.
     let subnet = &mut live.subnet;
     match reservoir {
         None => subnet.pool.deposit(tao_in, alpha_in),
@@ -281,8 +268,8 @@ struct Purchase {
     refused: Tao,
 }
 
-/// Buys alpha for the protocol with the `excess` TAO. With `keeps_refused`, the subnet's account gets that TAO even if
-/// the pool refuses the trade.
+/// Buys alpha for the protocol with the `excess` TAO. If the pool refuses the trade, the TAO stays in the credit. Only
+/// runtime 425 sets `keeps_refused`, which gives it to the subnet's account all the same.
 fn chain_buy(
     state: &mut Overlay<'_>,
     live: &mut LoadedSubnet,
@@ -308,7 +295,7 @@ fn chain_buy(
     subnet.pool = pool;
     let Ok(trade) = trade else { return Purchase { refused: excess, ..Purchase::default() } };
 
-    // The protocol keeps the alpha. Only the oldest rule took it out of circulation.
+    // The protocol keeps the alpha. Only the injection rule `block_emission` takes it out of circulation.
     pools::count_buy(subnet, excess, trade.paid_out);
     if rule.keeps_bought_alpha() {
         subnet.protocol_alpha = subnet.protocol_alpha.saturating_add(trade.paid_out);

@@ -7,10 +7,9 @@
 //!    consensus may pay 2,500 neurons. If one is due, it comes first, and the limit is 1.
 //! 2. The pending alpha of all subnets that run an epoch is taken out of their state before any epoch pays out.
 //! 3. A subnet older than `takeover_age` may get a new owner at each epoch. Hotkeys gain *conviction* from locked
-//!    stake. The owner can change once the total conviction reaches a tenth of the subnet's `alpha_out`. The hotkey
-//!    with the most conviction then becomes the owner hotkey, and its coldkey becomes the owner. In a tie, the hotkey
-//!    that sorts last wins. The winning hotkey is registered if it has no UID. Since runtime 495, that hotkey's own
-//!    conviction must instead exceed 18 % of the alpha that is neither burned nor the protocol's.
+//!    stake. The hotkey with the most conviction becomes the owner hotkey, and its coldkey the owner, if that
+//!    conviction exceeds 18 % of the *lockable* alpha: the alpha outside the pool that is neither burned nor the
+//!    protocol's. In a tie, the hotkey that sorts last wins. The winning hotkey is registered if it has no UID.
 
 use super::LoadedSubnet;
 use crate::{
@@ -32,10 +31,10 @@ use taonet_subnets::{
     yuma::schedule::{Counters, EpochDecision},
 };
 
-/// An owner can change only if the sum of all conviction reaches `alpha_out / QUORUM`.
+/// Only for runtime 425: an owner can change if the sum of all conviction reaches `alpha_out / QUORUM`.
 const QUORUM: u64 = 10;
 
-/// Since runtime 495, the percentage of the lockable alpha that the new owner's conviction must exceed.
+/// The percentage of the lockable alpha that the new owner's conviction must exceed.
 const LEADERS_PERCENT: u8 = 18;
 
 /// Decides for every subnet whether its epoch runs. Returns the subnets that run an epoch, sorted by netuid, each with

@@ -47,8 +47,8 @@ pub enum StepEvent {
     /// A hotkey earned a dividend. `earned` holds the hotkey's stake, and its dividend after sharing with parents.
     /// `dividends` holds the resulting payments: one for the alpha stake and one for the root stake.
     Earned { netuid: u16, hotkey: AccountId, earned: Earned, dividends: Dividends },
-    /// Before runtime 608: alpha was counted as recycled, because a child key shared dividends with a parent that has a
-    /// different owner. No payment is reduced by this amount: all alpha of the epoch is still paid.
+    /// Only for runtimes 425 and 495: alpha was counted as recycled, because a child key shared dividends with a parent
+    /// that has a different owner. No payment is reduced by this amount: all alpha of the epoch is still paid.
     Recycled { netuid: u16, amount: Alpha },
     /// Alpha was paid. `hotkey` is the hotkey that earned it, if any.
     Paid { netuid: u16, payment: Payment, hotkey: Option<AccountId>, amount: Alpha },
