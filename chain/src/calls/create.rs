@@ -13,8 +13,7 @@
 //!    validators make that hotkey their child, which gives it their stake weight.
 //! 4. Each creation doubles the lock cost. The call fails if another subnet was created after the call was signed
 //!    ([`check_price_signed`]). This check ensures that nobody pays more than they expected.
-//! 5. Nobody can stake to the subnet until its owner calls `start_call`. Under runtime 425, the subnet gets a share of
-//!    the TAO emission only if governance allows it.
+//! 5. Nobody can stake to the subnet until its owner calls `start_call`. That also starts its emission.
 //! 6. A token has a symbol from a fixed list, and each symbol belongs to at most one subnet. A new subnet gets the
 //!    symbol whose index is its netuid. If that symbol is taken, the subnet gets the first free symbol from index 1 on.
 //!    If all symbols are taken, the subnet gets root's symbol.
@@ -85,8 +84,7 @@ pub(super) fn register_network(
 ) -> CallResult {
     let origin = caller.account;
     check_creator(state, now, origin, hotkey)?;
-    // Runtime 495 checks the identity this early. Under runtime 425, an invalid one fails only in `store_identity`
-    // below.
+    // Subtensor checks the identity this early. Under older rules, an invalid one fails only in `store_identity` below.
     if has_revised_checks(state) {
         ensure(identity.is_none_or(SubnetIdentity::is_valid), CallError::InvalidIdentity)?;
     }

@@ -9,7 +9,7 @@
 //! `tables!` row, so that `count_entries` sees it. Extensions add their tables in `extensions/lifecycle.rs`.
 //!
 //! Rules, in this order:
-//! 1. Unclaimed root dividends of the subnet are lost. Baskets sell their holdings on the subnet.
+//! 1. Baskets sell their holdings on the subnet, and the root dividends that still wait there are recycled.
 //! 2. The TAO of the pool is divided among the stakers and the *protocol* (the network itself), in proportion to their
 //!    alpha. The protocol's alpha is the alpha that it has bought plus the alpha in the pool. If a payment to a staker
 //!    fails, that TAO stays in the subnet's account.
@@ -21,7 +21,7 @@
 //! 3. If the subnet was created before `network_registration_start_block`, its owner gets the lock cost back, minus the
 //!    value of all the owner's cuts. Unless that leaves nothing, the owner also gets the rest of the pool's TAO, except
 //!    for the part of the alpha that the protocol has bought.
-//! 4. The TAO that remains in the subnet's account is recycled, except for the existential deposit.
+//! 4. The TAO that remains in the subnet's account is destroyed, except for the existential deposit.
 //! 5. The subnet's data is removed. The next subnet with the same netuid inherits four things (matches subtensor):
 //!    two parameters ([`inherited`]), most rate limits of the owner, the root proportion, and the auto-stake hotkeys of
 //!    coldkeys.
@@ -360,8 +360,8 @@ fn refund_lock(state: &mut Overlay<'_>, netuid: u16, left: &Leftover) {
     }
     let Some(owner) = subnet.owner else { return };
 
-    // The owner's cut is deducted from the refund: all cuts if the runtime records them, otherwise that of the last
-    // epoch. It is valued at the pool's price.
+    // All of the owner's cuts are deducted from the refund, valued at the pool's price. Runtime 425 keeps no sum of
+    // them, and deducts only that of the last epoch.
     let emitted: u128 = epochs::emission(state, netuid).into_iter().map(u128::from).sum();
     let cut = emitted * u128::from(network.subnet_owner_cut) / u128::from(u16::MAX);
     let cut = emission::owner_cut_accrued(state, netuid).map_or(cut, |all| all.units().into());

@@ -2,8 +2,7 @@
 //!
 //! `dispatch.rs` calls these functions, and undoes their writes if they fail. For parameters, start at `set_param`,
 //! which leads to `set_network` or `set_subnet`. `bounds.rs` checks the new value of a subnet's parameter, and
-//! `extensions/choices` adjusts ranges and rights to the runtime and to Null consensus. Calls into `old_rules` matter
-//! only on networks of revision 1: elsewhere they return `None`, `false` or `Ok(())`.
+//! `extensions/choices` adjusts ranges and rights to the runtime and to Null consensus.
 //!
 //! Parameters are stored in two places. Most are fields of one struct for the network and one for each subnet: its
 //! `set` changes only the copy in memory. Those that were introduced later are in `added_params`, whose `set` writes to

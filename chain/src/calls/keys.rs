@@ -12,9 +12,9 @@
 //! 1. A coldkey can make itself the owner of an unowned hotkey with `try_associate_hotkey`. As in subtensor,
 //!    the hotkey does not have to agree. To get rid of an unwanted owner, the hotkey can sign `try_associate_hotkey`
 //!    itself and become its own owner. This works only if the coldkey has not used the hotkey (see `is_unused_by`).
-//! 2. Each coldkey has a bounded list of the hotkeys that it owns or stakes to. Other accounts can add to this list by
-//!    transferring stake to the coldkey. Such transfers can fill at most half of the list. Transfers of root stake have
-//!    a tighter limit (`MAX_GIVEN_ON_ROOT`). Runtime 495 halves both limits, but counts only the hotkeys in use.
+//! 2. Each coldkey has a bounded list of the hotkeys that it owns or stakes to. The hotkeys that it still uses may fill
+//!    only half of the list. Other accounts can add to the list by transferring stake to the coldkey, but for them both
+//!    limits are halved. Transfers of root stake have a tighter limit (`MAX_GIVEN_ON_ROOT`).
 //! 3. `increase_take` raises a hotkey's take, and `decrease_take` lowers it. If the hotkey has no take yet, either call
 //!    can set it. After any change, the owner must wait before it can raise the take. The wait gives nominators time to
 //!    leave. Raising a childkey take requires a similar wait.
@@ -109,7 +109,7 @@ pub(crate) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
         ensure(has_room, CallError::TooManyHotkeys)?;
     }
 
-    // Newer runtimes halve the limit, but count only the hotkeys that are in use.
+    // The hotkeys that are still in use may fill only half of the room in the list.
     if added_params::runtime(state).fewer_hotkeys {
         let most = if coldkey == origin { MAX_HOTKEYS } else { added.max_hotkeys };
         ensure(uses_fewer(state, coldkey, hotkey, most / 2), CallError::TooManyStakingHotkeys)?;
@@ -158,7 +158,7 @@ pub(super) fn try_associate(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey
 /// The hotkey is neither a neuron nor the owner hotkey of any subnet. The hotkey has no voting power, that is, no root
 /// stake is locked for it.
 ///
-/// A UID on root is ignored, because anybody can register any hotkey there.
+/// A UID on root is ignored, because anybody can register a hotkey without an owner there.
 fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) -> bool {
     let has_stake = stakes::netuids_of_stake(state, hotkey, owner).next().is_some();
     let has_role = subnets::netuids(state).into_iter().any(|netuid| {
@@ -226,7 +226,7 @@ fn check_take(
     take: u16,
     direction: Ordering,
 ) -> Result<(), CallError> {
-    // Older revisions of the rules have their own check, which replaces the one below.
+    // Revision 1 has its own check, which replaces the one below.
     if let Some(old_result) = old_rules::staking::check_take(state, coldkey, hotkey, take, direction) {
         return old_result;
     }
@@ -261,6 +261,7 @@ pub(super) fn set_children(
 
     let is_old = old_rules::keys::has_slow_children(state);
     if is_old {
+        // Only runtimes 425 and 495 have this rate limit.
         let limit = params::network(state).set_children_rate_limit;
         ensure(
             has_waited(children::clock(state, netuid, &hotkey), now, limit),
@@ -316,7 +317,6 @@ pub(super) fn set_childkey_take(
 }
 
 /// Sets whether `hotkey` lends its stake weight to the owner hotkeys of new subnets. `origin` must own `hotkey`.
-/// Under runtime 425, `hotkey` must be a root validator.
 pub(super) fn set_auto_parent_delegation(
     state: &mut Overlay<'_>,
     origin: &AccountId,
@@ -334,8 +334,7 @@ pub(super) fn set_auto_parent_delegation(
     Ok(vec![Event::AutoParentDelegationEnabledSet { hotkey: *hotkey, enabled }])
 }
 
-/// Makes each root validator a parent of a new subnet's owner hotkey, as if each validator's coldkey had called
-/// `set_children`. Requests that fail are skipped.
+/// Makes each root validator a parent of a new subnet's owner hotkey, unless it has opted out.
 pub(super) fn lend_to_new_subnet(
     state: &mut Overlay<'_>,
     now: u64,
@@ -348,6 +347,7 @@ pub(super) fn lend_to_new_subnet(
         if added_params::runtime(state).priced_root_slots {
             events.extend(root_seats::lend(state, netuid, &hotkey));
         } else if hotkey != *owner_hotkey && children::lends_to_new_subnets(state, &hotkey) {
+            // Runtime 425 acts as if the validator's coldkey had called `set_children`, and skips a request that fails.
             // `u64::MAX` is the proportion 100%.
             let position = Position { coldkey, hotkey, netuid };
             let lent = set_children(state, now, position, &[(u64::MAX, *owner_hotkey)]);

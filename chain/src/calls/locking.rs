@@ -6,7 +6,8 @@
 //! Rules:
 //! 1. A coldkey can increase its lock and move it to another hotkey. There is no call to unlock: a lock ends only by
 //!    decaying.
-//! 2. `claim_root` and `set_root_claim_type` also enroll the coldkey for automatic claims of its dividends.
+//! 2. Root dividends are claimed from baskets (`extensions/baskets`). The functions `claim_root` and
+//!    `set_root_claim_type` here serve only runtime 425, where they also enroll the coldkey for automatic claims.
 
 use super::prelude::*;
 use crate::ledger::claims::RootClaimType;
@@ -72,8 +73,8 @@ pub(super) fn set_reject_locked_alpha(
     Ok(vec![Event::RejectLockedAlphaUpdated { coldkey: *origin, enabled }])
 }
 
-/// Claims the root dividends of `origin` from some subnets. A failed sale or payment normally reverts the whole claim.
-/// If `payout_rule` is `fair`, the rest of the claim still succeeds.
+/// Only for runtime 425: claims the root dividends of `origin` from some subnets. A failed sale or payment normally
+/// reverts the whole claim. If `payout_rule` is `fair`, the rest of the claim still succeeds.
 pub(super) fn claim_root(state: &mut Overlay<'_>, origin: &AccountId, subnets: &BTreeSet<u16>) -> CallResult {
     ensure((1..=MAX_CLAIMED_SUBNETS).contains(&subnets.len()), CallError::InvalidSubnetNumber)?;
 
@@ -84,7 +85,7 @@ pub(super) fn claim_root(state: &mut Overlay<'_>, origin: &AccountId, subnets: &
     Ok(vec![claims::pay::Claimed::event(*origin, &paid)])
 }
 
-/// Sets what happens to the root dividends of `origin`.
+/// Only for runtime 425: sets what happens to the root dividends of `origin`.
 pub(super) fn set_root_claim_type(
     state: &mut Overlay<'_>,
     origin: &AccountId,

@@ -5,8 +5,8 @@
 //! with `SubnetDoesNotExist`, which `dispatch` then translates with `name_missing_subnet`.
 //!
 //! An owner's rate limits are stored by `ParamId`. `OWNER_HOTKEY`, `TRIM`, `TRIGGER` and `SPLIT` are ids that stand for
-//! actions instead of parameters. `has_revised_checks` is true since runtime 495. A subnet with Null consensus is
-//! trimmed by `extensions/null`, which shares `authorize_change` and `survivors`.
+//! actions instead of parameters. A subnet with Null consensus is trimmed by `extensions/null`, which shares
+//! `authorize_change` and `survivors`.
 //!
 //! Rules:
 //! 1. After `start_call`, a subnet's token can be traded, and its emission begins.
@@ -17,8 +17,8 @@
 //! 3. The owner can trigger an early epoch. It runs `admin_freeze_window` blocks later, so that participants have
 //!    notice. Until then the subnet's parameters are frozen. Early epochs are forbidden on subnets with commit-reveal,
 //!    because an early epoch would make commits expire.
-//! 4. The *split* lists each mechanism's share of the subnet's emission. The shares must sum to 65,535. Under runtime
-//!    495, the list cannot leave a mechanism out.
+//! 4. The *split* lists each mechanism's share of the subnet's emission. The shares must sum to 65,535, and the list
+//!    cannot leave a mechanism out.
 //! 5. A subnet that does not exist has no owner. So only governance is told that the subnet is missing; everybody else
 //!    gets `BadOrigin`.
 

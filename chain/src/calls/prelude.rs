@@ -81,7 +81,8 @@ pub(crate) fn ensure_sudo(state: &dyn StateRead, origin: Origin<'_>) -> Result<(
     ensure(origin.may_govern && governs, CallError::BadOrigin)
 }
 
-/// Whether registrations and the calls of a subnet's owner have the checks that runtime 495 has added.
+/// Whether registrations and the calls of a subnet's owner have today's checks. This is false only under runtime 425
+/// and under revision 1.
 pub(crate) fn has_revised_checks(state: &dyn StateRead) -> bool {
     has_rule(state, RuntimeRule::RevisedSubnetChecks)
 }

@@ -1,26 +1,25 @@
 //! Registering neurons (registration.md sections 2 to 6). A *neuron* is a hotkey that holds a slot (a UID) on a subnet.
-//! A slot costs TAO or a proof of work. Under runtime 425, slots on root go to the hotkeys with the most stake.
+//! A slot costs TAO or a proof of work.
 //!
 //! `dispatch.rs` calls `burned_register`, `register_by_work` and `root_register`, and undoes their writes if they fail.
 //! Their checks are in subtensor's order, so that a call fails with the same error. `ledger/registration.rs` manages
 //! the slots: `choose_slot` only picks a free slot or the neuron to deregister, and `take_slot` makes the change.
-//! `has_revised_checks` is true since runtime 495. Calls into `old_rules` matter only on networks of revision 1.
 //!
 //! Rules:
-//! 1. The TAO that is paid for a registration buys alpha from the subnet's pool, and that alpha is destroyed. The
-//!    pool's fee goes to the block's author; under runtime 425, it stays in the subnet's account.
+//! 1. The TAO that is paid for a registration buys alpha from the subnet's pool, and the pool's fee goes to the block's
+//!    author. A subnet can lock a part of that alpha as the miner's collateral. The rest is destroyed
+//!    (`extensions/collateral`).
 //! 2. Setting `registration_rule` to `interval` selects the rule that mainnet used earlier. Under that rule,
 //!    a registration does not raise the price immediately. Instead the number of registrations per block and per
 //!    interval is limited.
-//! 3. Root accepts any hotkey while it has free slots. Once root is full, a new hotkey replaces the member with the
-//!    least root stake, and must have more root stake than that member. Root members normally lend their stake weight
-//!    to the owner hotkeys of new subnets. If a member was registered by a third party, its lending is off until the
-//!    member's owner turns it on. Since runtime 495 a slot on root costs TAO instead (`extensions/root_seats`).
-//! 4. Proof of work requires the network parameter `pow_registration`. The subnet must also use the `interval` rule,
-//!    because only that rule adjusts the difficulty. The hotkey signs the call, and the call names the coldkey that
-//!    will own the hotkey. The call has no fee, because the hotkey might not have any TAO.
-//! 5. Since runtime 495, a subnet can lock a part of the price as collateral, and can accept another proof of work.
-//!    Both are extensions.
+//! 3. A slot on root costs TAO too. Once root is full, a new hotkey replaces the member with the least root stake that
+//!    is not immune. Members lend their stake weight to the owner hotkeys of subnets, unless they opt out
+//!    (`extensions/root_seats`).
+//! 4. The call `register` takes mainnet's earlier proof of work. It requires the network parameter `pow_registration`.
+//!    The subnet must also use the `interval` rule, because only that rule adjusts the difficulty. The hotkey signs the
+//!    call, and the call names the coldkey that will own the hotkey. The call has no fee, because the hotkey might not
+//!    have any TAO.
+//! 5. Today's proof of work, which a subnet can accept beside the burn, is in `extensions/work`.
 
 use super::prelude::*;
 use crate::{
@@ -62,15 +61,15 @@ pub(super) fn burned_register(
     }
     ensure(neurons::uid(state, netuid, hotkey).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
 
-    // A subnet can lock a part of the price as collateral. The rest is burned. `charge` is `None` if the runtime has no
-    // collateral, and `subnet.burn` is the current price of a registration.
+    // A subnet can lock a part of the price as collateral. The rest is burned. `subnet.burn` is the current price of a
+    // registration.
     let now = block.number;
     let position = Position { coldkey: *origin, hotkey: *hotkey, netuid };
     let charge = collateral::charge(state, &position, subnet.burn);
     let burned = charge.map_or(subnet.burn, |charge| charge.burned);
     let total = charge.map_or(subnet.burn, taonet_subnets::collateral::Charge::total);
 
-    // In newer runtimes, the payer must keep the existential deposit.
+    // The payer must keep the existential deposit.
     let funds = if has_revised_checks(state) {
         accounts::spendable(state, origin)
     } else {
@@ -119,7 +118,8 @@ fn named_slot(state: &dyn StateRead, netuid: u16, uid: u16) -> Result<SlotChoice
     Ok(SlotChoice::Of(uid))
 }
 
-/// Buys alpha with the price of a registration, and destroys it.
+/// Only for runtime 425: buys alpha with the price of a registration, and destroys it. The pool's fee stays in the
+/// subnet's account.
 fn pay_burn(
     state: &mut Overlay<'_>,
     origin: &AccountId,
@@ -181,8 +181,8 @@ pub(super) fn register_by_work(
     Ok(events)
 }
 
-/// Makes a hotkey a member of root. If the hotkey has no owner, the caller becomes its owner. Under runtime 425, the
-/// hotkey can be that of another coldkey.
+/// Makes a hotkey a member of root. The hotkey must be the caller's, or have no owner; the caller then becomes its
+/// owner.
 pub(super) fn root_register(
     state: &mut Overlay<'_>,
     now: u64,
@@ -197,7 +197,7 @@ pub(super) fn root_register(
     let is_own = stakes::is_new_or_owned(state, hotkey, origin);
     ensure(is_own || !has_revised_checks(state), CallError::NonAssociatedColdKey)?;
 
-    // Depending on the runtime, a slot is bought, or won by having more stake than the weakest member.
+    // A slot is bought. Only under runtime 425 is it won by stake.
     let is_priced = added_params::runtime(state).priced_root_slots;
     let (slot, mut events) = if is_priced {
         root_seats::buy(state, now, origin)?
@@ -205,7 +205,8 @@ pub(super) fn root_register(
         (slot_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?, Vec::new())
     };
 
-    // A third party must not make the hotkey lend its stake weight without its owner's consent.
+    // Older rules let a third party register the hotkey. It must not then lend its stake weight without its owner's
+    // consent.
     if !is_own && origin != hotkey {
         children::set_lends_to_new_subnets(state, hotkey, false);
     }
@@ -214,7 +215,7 @@ pub(super) fn root_register(
     events.extend(take_slot(state, ROOT, hotkey, slot, now));
     stakes::become_delegate(state, hotkey);
     subnets::update(state, ROOT, |root| root.registrations.count());
-    // With bought slots, the new member also lends its stake weight on the subnets that exist already.
+    // The new member also lends its stake weight on the subnets that exist already.
     if is_priced {
         let netuids = subnets::netuids(state).into_iter();
         events.extend(netuids.filter_map(|netuid| root_seats::lend(state, netuid, hotkey)));
@@ -223,8 +224,8 @@ pub(super) fn root_register(
     Ok(events)
 }
 
-/// Chooses the slot on root for `hotkey`. If root is full, `hotkey` replaces the member with the least root stake,
-/// provided that `hotkey` has more root stake.
+/// Only for runtime 425: chooses the slot on root for `hotkey`. If root is full, `hotkey` replaces the member with the
+/// least root stake, provided that `hotkey` has more root stake.
 fn slot_on_root(state: &dyn StateRead, hotkey: &AccountId, max: usize) -> Result<SlotChoice, CallError> {
     let members = neurons::neurons(state, ROOT);
     if members.len() < max {

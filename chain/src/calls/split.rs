@@ -59,7 +59,7 @@ pub(super) fn replace(
     store(state, netuid, parts)
 }
 
-/// Checks that the runtime has splits, and that `origin` may change this one now. Restarts the owner's rate limit.
+/// Checks that `origin` may change this split now. Restarts the owner's rate limit.
 fn authorize(state: &mut Overlay<'_>, now: u64, origin: Origin<'_>, netuid: u16) -> Result<(), CallError> {
     ensure(added_params::runtime(state).owner_split, CallError::NeedsNewerRuntime)?;
     let rate = Rate::Blocks(added_params::network(state).split_rate_limit);

@@ -16,7 +16,8 @@
 //! 1. A trade is simulated before anything moves. Its checks run in the same order as in subtensor.
 //! 2. With a limit price, a call first computes how much it can trade within the limit. If that computation fails, its
 //!    error takes precedence over the later checks.
-//! 3. If a nominator unstakes and the remaining stake is below the minimum nomination, the remaining stake is sold too.
+//! 3. If a nominator unstakes and the remaining stake is below the minimum nomination, the remaining stake is sold too,
+//!    unless it is locked or cannot be sold.
 //! 4. A caller can protect a trade with a limit price or a minimum amount to receive. This matters because the author
 //!    of a block can move the price by trading first.
 //! 5. Recycled alpha is subtracted from the subnet's `alpha_out`, and can be emitted again. Burned alpha still counts
@@ -29,7 +30,7 @@ use crate::{
 };
 use taonet_subnets::pool::{MAX_INPUT_RATIO, Mechanism, swap_fee};
 
-/// The most stakes that `unstake_all` and `unstake_all_alpha` try to sell under runtime 495.
+/// The most stakes that `unstake_all` and `unstake_all_alpha` try to sell.
 const MAX_UNSTAKED: usize = 16;
 
 /// The pool of a subnet and its pricing. If the subnet does not exist, returns an empty pool with a price of 1.
@@ -145,7 +146,7 @@ pub(super) fn remove_stake(
     let terms = Terms::up_to(limit.map_or(DEFAULT_SELL_LIMIT, |limit| limit.price));
     let (_, removed) = pools::unstake_from_subnet(state, block, position, amount, terms)?;
 
-    // Less stake can mean that the rest is too small to keep, or that the hotkey's pending children are dropped.
+    // The rest may now be too small to keep.
     let mut events = vec![removed];
     events.extend(clear_if_small(state, block, position));
     children::forget_pending_below_threshold(state, &position.hotkey);
@@ -240,9 +241,9 @@ pub(super) fn check_not_bound(state: &dyn StateRead, now: u64, position: &Positi
     ensure(!is_bound, CallError::StakeUnavailable)
 }
 
-/// Sells everything that a coldkey has staked to a hotkey, including root stake. Skips subnets that are not started,
-/// and subnets on which `check_unstake` fails. The whole call is reverted if a sale fails after passing that check, or
-/// if the total proceeds are below `min_received`.
+/// Sells the stakes of a coldkey with a hotkey, including root stake. It tries only the first `MAX_UNSTAKED` of them.
+/// Skips subnets that are not started, and subnets on which `check_unstake` fails. The whole call is reverted if a sale
+/// fails after passing that check, or if the total proceeds are below `min_received`.
 pub(super) fn unstake_all(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -255,7 +256,7 @@ pub(super) fn unstake_all(
     Ok(events)
 }
 
-/// Sells everything that a coldkey has staked to a hotkey, except root stake. Then stakes the proceeds on root.
+/// Like `unstake_all`, but without root stake. Then stakes the proceeds on root.
 pub(super) fn unstake_all_alpha(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -282,7 +283,7 @@ pub(super) fn settle_basket(state: &mut Overlay<'_>, position: &Position) -> Opt
     baskets::settle(state, &position.hotkey)
 }
 
-/// How many stakes `unstake_all` and `unstake_all_alpha` try to sell; `None` for all.
+/// How many stakes `unstake_all` and `unstake_all_alpha` try to sell; `None` under older rules, which try all.
 pub fn max_unstaked(state: &dyn StateRead) -> Option<usize> {
     has_rule(state, RuntimeRule::BoundedUnstaking).then_some(MAX_UNSTAKED)
 }
@@ -298,7 +299,7 @@ fn sell_all(
 ) -> Result<(Tao, Vec<Event>), CallError> {
     ensure(stakes::owner(state, hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
 
-    // Newer runtimes sell only the first few stakes, which bounds the work.
+    // Only the first few stakes are sold, which bounds the work.
     if let Some(most) = max_unstaked(state) {
         netuids.retain(|&netuid| {
             !stakes::stake(state, netuid, hotkey, coldkey).is_zero()

@@ -5,19 +5,17 @@
 //! order, and then `within_subnet` or `across_subnets` moves the stake.
 //!
 //! The trades of `ledger/pools.rs` keep the records of root dividends in step. `stakes::decrease` and
-//! `stakes::increase` do not, so `within_subnet` updates these records itself. The flag `exact_moves` is set under
-//! runtime 495.
+//! `stakes::increase` do not, so `within_subnet` updates these records itself.
 //!
 //! Rules:
-//! 1. The amount is capped at the current stake. Since runtime 495, only `Alpha::MAX` means "everything"; any other
-//!    amount above the stake is an error.
-//! 2. Within a subnet nothing is traded: the alpha moves directly, and must be worth at least the minimum stake.
+//! 1. The amount `Alpha::MAX` means the whole stake. Any other amount above the stake is an error.
+//! 2. Within a subnet nothing is traded: the alpha moves directly.
 //! 3. Between subnets the alpha is sold at the origin, and the TAO buys alpha at the destination. The pool fee is paid
-//!    once: at the origin, or at the destination if the origin is root. If the sale brings less than the minimum stake,
-//!    the TAO goes to the free balance instead of being staked again.
+//!    once: at the origin, or at the destination if the origin is root. If the sale brings less than the minimum of
+//!    rule 5, the TAO goes to the free balance instead of being staked again.
 //! 4. A transfer to another coldkey needs `transfers_enabled` on both subnets. Locked stake cannot leave its subnet. If
 //!    locked stake goes to another coldkey on the same subnet, the lock moves with it.
-//! 5. Since runtime 495, transfers and all moves within a subnet need only [`LEAST_TRANSFER`] instead of the minimum
+//! 5. A transfer, or a move within a subnet, must be worth [`LEAST_TRANSFER`]. Any other move must be worth the minimum
 //!    stake.
 
 use super::{
@@ -30,7 +28,7 @@ use crate::{
 };
 use taonet_subnets::pool::{Mechanism, max_move};
 
-/// The least that a transfer, or a move within a subnet, must be worth since runtime 495.
+/// The least that a transfer, or a move within a subnet, must be worth.
 const LEAST_TRANSFER: Tao = Tao::new(100_000);
 
 /// A request to move stake. All calls that move stake are converted to this form.
@@ -153,7 +151,7 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
     let are_owned = ends.iter().all(|end| stakes::owner(state, &end.hotkey).is_some());
     ensure(are_owned, CallError::HotKeyAccountNotExists)?;
 
-    // Older runtimes silently cap an amount that is above the stake.
+    // An amount above the stake is an error. Only runtime 425 caps it instead.
     let is_covered = request.amount == amount || request.amount == Alpha::MAX;
     ensure(is_covered || !added_params::runtime(state).exact_moves, CallError::NotEnoughStakeToWithdraw)?;
 
@@ -170,7 +168,7 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
     let are_allowed = ends.iter().all(|end| params::subnet(state, end.netuid).transfers_enabled);
     ensure(!request.is_transfer() || are_allowed, CallError::TransferDisallowed)?;
 
-    // Unless the runtime can merge coldkeys in a swap, a coldkey that has announced a swap cannot receive stake.
+    // Only older rules, such as those of runtime 425, refuse stake for a coldkey that has announced a swap.
     let changes_coldkey = from.coldkey != to.coldkey;
     let is_blocked_by_swap = changes_coldkey
         && !has_rule(state, RuntimeRule::MergingSwaps)
@@ -211,7 +209,7 @@ fn within_subnet(
     let Position { coldkey, hotkey, netuid } = request.from;
     let to = request.to;
 
-    // A lock moves to the new coldkey with its stake. In newer runtimes, it also takes on the new hotkey.
+    // A lock moves to the new coldkey with its stake, and is then for the new hotkey.
     let locks_follow_stake = has_rule(state, RuntimeRule::LocksFollowStake);
     let lock_hotkey = if locks_follow_stake { Some(to.hotkey) } else { None };
     locks::transfer(state, netuid, &coldkey, &to.coldkey, lock_hotkey, amount, block.number)?;

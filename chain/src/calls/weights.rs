@@ -237,7 +237,7 @@ pub(super) fn commit_timelocked(
     let size = ensure(bytes.len() <= of_null.unwrap_or(MAX_SEALED_BYTES), too_long);
 
     let commit = check_commit(state, now, origin, mechanism, version);
-    // Runtime 495 reports the size last, and 425 first.
+    // The size is reported last. Older rules, such as those of runtime 425, report it first.
     let (index, uid) =
         if is_strict { commit.and_then(|found| size.map(|()| found)) } else { size.and(commit) }?;
 
