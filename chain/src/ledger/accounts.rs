@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. An account exists while it holds at least the existential deposit of 500 RAO.
 //! 2. If a payment leaves an account with less than this deposit, the account is removed. The account's remaining
-//!    balance is destroyed, which lowers the issuance.
+//!    balance is destroyed (`issuance.rs`).
 //! 3. A payment that would leave its receiver below the deposit fails. A payment of 0 always succeeds and does nothing.
 //! 4. All TAO is in accounts: each subnet, root included, has a keyless account that holds the TAO staked there.
 //! 5. When an account is removed, its nonce is kept, so that its old transactions cannot be replayed.
@@ -11,7 +11,8 @@
 //!    reserved TAO cannot transfer its existential deposit.
 //!
 //! `transfer` conserves TAO. `deposit` and `withdraw` are only half of a movement: the caller must pair them with each
-//! other, or with minting or destroying TAO in `issuance`, so that all balances still add up to the issuance.
+//! other, or with minting or destroying TAO in `issuance`, so that the balances and the burned TAO still add up to the
+//! issuance.
 //!
 //! `state.record` lists each change of a balance for the events that subtensor's tools expect (`state/movements.rs`).
 //! It never changes a result, and does nothing while a block is built or checked.
@@ -178,8 +179,9 @@ pub(crate) fn deposit(state: &mut Overlay<'_>, to: &AccountId, amount: Tao) -> R
 }
 
 /// Gives a fee to the author of a block. The fee is destroyed instead if the author's balance would still be below the
-/// existential deposit, or if the runtime recycles fees.
+/// existential deposit.
 pub(crate) fn pay_fee(state: &mut Overlay<'_>, author: Option<AccountId>, fee: Tao) {
+    // Runtime 495 recycles all fees.
     if super::added_params::runtime(state).recycled_fees
         || deposit(state, &author.unwrap_or(BURN_ACCOUNT), fee).is_err()
     {

@@ -37,7 +37,8 @@ pub(crate) fn begin(state: &mut Overlay<'_>, now: u64) {
     }
 }
 
-/// The number of the block that is being executed, or else of the last one. It is 0 under runtimes before 608.
+/// The number of the block that is being executed, or else of the last one. Runtimes 425 and 495 do not store it, and
+/// get 0.
 pub(crate) fn number(state: &dyn StateRead) -> u64 {
     BLOCK_NUMBER.read(state, &())
 }

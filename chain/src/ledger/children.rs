@@ -11,17 +11,17 @@
 //!    dividends are shared. A new parent is appended to the child's list of parents. When a hotkey changes its own
 //!    children, its list of parents is also re-sorted by account, as in subtensor.
 //! 6. Requests are granted and dividends are shared outside any transaction, so nobody pays a fee for that work. The
-//!    lists of parents and of requests are therefore bounded. If a list is full, a newcomer with more stake replaces
-//!    the hotkey with the least stake. Since runtime 495 no parent is replaced: the request is dropped.
-//! 7. A request is dropped if its hotkey has less than `stake_threshold`: under runtime 425 after an unstake, and under
-//!    495 when the request is due.
+//!    lists of parents and of requests are therefore bounded. If the list of requests is full, a newcomer with more
+//!    stake replaces the hotkey with the least stake. If a child's list of parents is full, the request is dropped.
+//! 7. A request for children is also dropped if its hotkey has less than `stake_threshold` when the request is due,
+//!    unless that is the subnet's owner hotkey.
 //!
 //! The main path is `request` (the call), `grant_requests` (the block step, when the subnet's epoch is due), and `set`.
 //! Links are written only through `relink_side`, which keeps their two copies equal.
 //!
-//! `children` and `parents` return the stored links. Since runtime 495, a parent that unstakes to below
-//! `stake_threshold` is *suspended*: its links stay, but lend nothing, unless it is the subnet's owner hotkey. Stake
-//! weights and dividends must therefore use `counted_children` and `counted_parents`, which leave such links out.
+//! `children` and `parents` return the stored links. A parent that unstakes to below `stake_threshold` is *suspended*:
+//! its links stay, but lend nothing, unless it is the subnet's owner hotkey. Stake weights and dividends must therefore
+//! use `counted_children` and `counted_parents`, which leave such links out.
 
 pub use super::suspension::{children as counted_children, parents as counted_parents};
 
@@ -59,10 +59,10 @@ pub(crate) type Link = (u64, AccountId);
 /// The maximum number of children of a hotkey on a subnet.
 pub(crate) const MAX_CHILDREN: usize = 5;
 
-/// The maximum number of parents of a hotkey on a subnet: twice the number of slots on root.
+/// Runtime 425's limit on the parents of a hotkey on a subnet: twice the number of slots on root.
 pub const MAX_PARENTS: usize = 128;
 
-/// The maximum number of parents of a hotkey on a subnet since runtime 495.
+/// The maximum number of parents of a hotkey on a subnet.
 const MAX_LASTING_PARENTS: usize = 100;
 
 /// The maximum number of pending requests on a subnet.
@@ -232,8 +232,7 @@ pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> 
     for (hotkey, Pending { children, .. }) in due {
         PENDING_CHILDREN.remove(state, &(netuid, hotkey));
 
-        // In newer runtimes, the stake is checked now. With too little, only the subnet's owner hotkey may have
-        // children.
+        // With too little stake, only the subnet's owner hotkey may have children.
         if is_checked_when_due(state) && !children.is_empty() {
             if reaches_threshold(state, &hotkey) {
                 suspension::end(state, &hotkey);
@@ -246,13 +245,12 @@ pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> 
     events
 }
 
-/// Whether the runtime checks a hotkey's stake when its request is due, instead of after each unstake.
+/// Whether a hotkey's stake is checked when its request is due. Only older rules check it after each unstake instead.
 fn is_checked_when_due(state: &dyn StateRead) -> bool {
     has_rule(state, RuntimeRule::ChildrenCheckedWhenDue)
 }
 
-/// Lets the members of root that lend everything to a subnet's `old` owner hotkey lend it to the `new` one, if the
-/// runtime has this rule.
+/// Lets the members of root that lend everything to a subnet's `old` owner hotkey lend it to the `new` one.
 pub(crate) fn follow_owner(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -310,8 +308,8 @@ pub(crate) fn set_lends_to_new_subnets(state: &mut Overlay<'_>, hotkey: &Account
     NO_AUTO_PARENT.set(state, hotkey, !lends);
 }
 
-/// Drops the requests of a hotkey on all subnets if its stake is too low, unless the runtime checks that later. Call
-/// this after an unstake.
+/// Only for older rules, such as those of runtime 425: drops the requests of a hotkey on all subnets if its stake is
+/// too low. Call this after an unstake.
 pub(crate) fn forget_pending_below_threshold(state: &mut Overlay<'_>, hotkey: &AccountId) {
     if !is_checked_when_due(state) && !reaches_threshold(state, hotkey) {
         for netuid in subnets::netuids(state) {
@@ -488,13 +486,14 @@ fn make_room_for_parent(
     hotkey: &AccountId,
     new_children: &[Link],
 ) -> bool {
-    // Newer runtimes never replace a parent.
+    // A newcomer never replaces a parent.
     if is_checked_when_due(state) {
         let mut lists = new_children.iter().map(|(_, child)| parents(state, netuid, child));
         return lists.all(|parents| parents.len() < MAX_LASTING_PARENTS || contains(&parents, hotkey));
     }
 
-    // Find a weaker parent for each full list first, so that nothing changes if one of them has none.
+    // Under older rules, such as those of runtime 425, it replaces one with less stake. Find such a parent for each
+    // full list first, so that nothing changes if one of them has none.
     let mut leaving = Vec::new();
     for (_, child) in new_children {
         let parents = parents(state, netuid, child);

@@ -1,9 +1,14 @@
 //! Root dividends: the subnet alpha that stakers on root earn and can claim (emission.md section 9).
 //!
-//! A hotkey can have thousands of stakers, so an epoch does not pay them one by one. It raises a single number, the
-//! hotkey's rate, and each staker's share is computed from that when it is claimed.
+//! Root dividends go into the validators' [`baskets`], and the functions here pass their work on to that module. An
+//! epoch's payout calls `credit`. `stakes` knows nothing of root dividends, so code that changes a root stake must also
+//! call `root_stake_added` or `root_stake_removed`. Otherwise the new stake could claim past dividends.
 //!
-//! Rules:
+//! Runtime 425 has no baskets, and uses the rates in this file instead. A hotkey can have thousands of stakers, so an
+//! epoch does not pay them one by one. It raises a single number, the hotkey's rate, and each staker's share is
+//! computed from that when it is claimed.
+//!
+//! Rules of runtime 425:
 //! 1. Each (hotkey, subnet) pair has a *rate*: the total dividends so far per unit of root stake. The rate only grows.
 //! 2. Each (subnet, hotkey, coldkey) triple has a *watermark*. A staker is owed `root_stake * rate - watermark`.
 //!    Subtracting the watermark removes the dividends that were already claimed, and those from before the stake was
@@ -19,11 +24,8 @@
 //! 6. By default, this module reproduces three flaws of subtensor. First, a coldkey that unstakes
 //!    loses part of its unclaimed dividends. Second, one failing sale stops all claims of a coldkey. Third, accounts
 //!    without stake can fill the list of claimants. Setting `payout_rule` to `fair` fixes all three.
-//! 7. Since runtime 495, [`baskets`] replace the rates. The functions here pass their work on to that module.
 //!
-//! An epoch's payout calls `credit`, and `pay.rs` pays the claims. `stakes` knows nothing of watermarks, so code that
-//! changes a root stake must also call `root_stake_added` or `root_stake_removed`. Otherwise the new stake could claim
-//! past dividends. In this file, `claims::` is the arithmetic in `taonet_subnets::claims`.
+//! `pay.rs` pays these claims. In this file, `claims::` is the arithmetic in `taonet_subnets::claims`.
 
 pub mod pay;
 
@@ -146,15 +148,17 @@ pub fn claimed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: 
     ROOT_CLAIMED.read(state, &(netuid, *hotkey, *coldkey))
 }
 
-/// Credits alpha of a subnet to the root stakers of a hotkey. One payment may raise the rate by at most 1, so `amount`
-/// may not exceed the hotkey's root stake. If `amount` is larger, the hotkey's owner gets the whole amount as stake
-/// instead. If `payout_rule` is `fair`, the owner gets only the part that exceeds the root stake.
+/// Credits alpha of a subnet to the root stakers of a hotkey, through its basket.
 pub(crate) fn credit(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, amount: Alpha) {
     if runtime(state).baskets {
         return baskets::credit(state, netuid, hotkey, amount);
     }
 
     let rate = ROOT_RATES.read(state, &(*hotkey, netuid));
+    // The rest is for runtime 425. One payment may raise the rate by at most 1, so `amount` may not exceed the hotkey's
+    // root stake. If it is larger, the hotkey's owner gets all of it as stake instead. If `payout_rule` is `fair`, the
+    // owner gets only the part that exceeds the root stake.
+    //
     // For most neurons `amount` is 0. The root stake does not matter then, so it is not read.
     let root_stake = if amount.is_zero() { Tao::ZERO } else { root_stake(state, hotkey) };
 

@@ -1,4 +1,4 @@
-//! The state that the emission of runtime 495 needs (emission.md sections 4.2, 5.2 and 6):
+//! The state that the emission needs (emission.md sections 4.2, 5.2 and 6):
 //!
 //! - The *gate* cuts the TAO emission of the subnets whose share is near or below a threshold, the *bar*.
 //! - A subnet's *split* divides its new alpha into five parts: burned, recycled, owner, validators and miners.
@@ -10,7 +10,7 @@
 //! 3. The owner's cuts are added up at each epoch, so that other blocks need not write the sum.
 //!
 //! `step/coinbase.rs` applies the gate, the splits and the reservoirs in every block. Their arithmetic is in the crate
-//! `taonet_subnets`. Under runtime 425 there is no gate, and the reservoirs are empty.
+//! `taonet_subnets`.
 
 use super::{
     added_params::{self, Place},
@@ -51,7 +51,7 @@ pub(crate) const SPLIT_PARAMS: [ParamId; 4] =
 /// The key in `OWNER_CLOCKS` for changes of the split.
 pub(crate) const SPLIT_CLOCK: ParamId = ParamId::split_owner;
 
-/// The settings of the emission gate; `None` if the runtime has no gate.
+/// The settings of the emission gate; `None` under runtime 425, which has no gate.
 pub(crate) fn gate(state: &dyn StateRead) -> Option<Gate> {
     if !added_params::runtime(state).emission_gate {
         return None;
@@ -76,9 +76,10 @@ pub(crate) fn set_gate_bar(state: &mut Overlay<'_>, bar: U64F64) {
     }
 }
 
-/// How a subnet's alpha is divided. If the runtime has no splits, this is the split that equals the owner's cut.
+/// How a subnet's alpha is divided.
 pub fn split(state: &dyn StateRead, netuid: u16) -> Split {
     if !added_params::runtime(state).owner_split {
+        // Runtime 425 has no splits, only an owner's cut.
         return split_of_cut(state, params::subnet(state, netuid).owner_cut_enabled);
     }
 
@@ -112,14 +113,16 @@ pub(crate) fn set_gamma_part(state: &mut Overlay<'_>, netuid: u16, part: u64) {
 
 /// How the epoch that distributes `pending` rounds the neurons' rewards (emission.md section 8.1).
 ///
-/// Under runtime 495, the default split rounds each reward down, and any other pays each part exactly. `pending` has
-/// built up over a whole tempo, in which the split may have changed. So both the present split and the amounts
-/// themselves must give miners half. Old revisions always pay exactly.
+/// The miners' amounts add up to their budget exactly.
 pub fn rounding(state: &dyn StateRead, netuid: u16, pending: &Pending) -> Rounding {
     if !old_rules::emission::splits_stored_emission(state) {
         return Rounding::MinersExact;
     }
 
+    // The rest is for runtime 495, whose default split rounds each reward down, while any other pays each part exactly.
+    // `pending` has built up over a whole tempo, in which the split may have changed. So both the present split and the
+    // amounts themselves must give miners half.
+    //
     // Each block of a tempo can round the validators' and root's parts one unit further down than the miners'
     // (`server`). So "half" allows for a difference of one unit per block of the longest tempo.
     let others = pending.validator.saturating_add(pending.root);
@@ -216,7 +219,7 @@ pub(crate) fn empty_reservoir(state: &mut Overlay<'_>, netuid: u16) {
     issuance::stake(state, tao);
 }
 
-/// All alpha that the splits of a subnet have set aside for its owner; `None` if the runtime has no splits.
+/// All alpha that the splits of a subnet have set aside for its owner; `None` under runtime 425, which has no splits.
 pub fn owner_cut_accrued(state: &dyn StateRead, netuid: u16) -> Option<Alpha> {
     let subnet = subnets::state_of(state, netuid)?;
     if !added_params::runtime(state).owner_split {

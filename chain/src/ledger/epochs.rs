@@ -286,13 +286,13 @@ pub(crate) fn yuma_params(state: &dyn StateRead, netuid: u16) -> yuma::Params {
     }
 }
 
-/// What miners, validators and root get of the emission of a subnet's epoch, while that epoch runs. `None` if the
-/// runtime has no splits: the epoch then gives miners half.
+/// What miners, validators and root get of the emission of a subnet's epoch, while that epoch runs. `None` under
+/// runtime 425, whose epochs give miners half.
 pub(crate) fn budgets(state: &dyn StateRead, netuid: u16) -> Option<Pending> {
     BUDGETS.get(state, &netuid)
 }
 
-/// Calls `pay`, which runs a subnet's epoch. Meanwhile [`budgets`] returns `pending`, if the runtime has splits.
+/// Calls `pay`, which runs a subnet's epoch. Meanwhile [`budgets`] returns `pending`.
 pub(crate) fn with_budgets<T>(
     state: &mut Overlay<'_>,
     netuid: u16,

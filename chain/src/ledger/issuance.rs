@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. Minting never raises the issuance above [`MAX_SUPPLY`]. If too much is requested, only the remaining supply is
 //!    minted.
-//! 2. `tao_removal_mode` says what becomes of destroyed TAO. *Burned* TAO still counts as issued. *Recycled* TAO lowers
-//!    the issuance, so the same amount can be emitted again. Runtimes before 608 always recycle.
+//! 2. `tao_removal_mode` says what becomes of destroyed TAO. By default it is *burned*, and still counts as issued.
+//!    *Recycled* TAO lowers the issuance, so the same amount can be emitted again.
 //! 3. At all times the issuance is the sum of all balances and the burned TAO.
 
 use super::added_params;
@@ -26,14 +26,14 @@ tables! {
 pub struct Issuance {
     /// All TAO that has been issued, and not recycled. The halvings and the cap follow this amount.
     pub total: Tao,
-    /// The TAO that counts as staked (pools.md section 8). This total includes trading fees, so it differs from the sum
-    /// of the pools' TAO reserves.
+    /// The TAO that counts as staked (pools.md section 8). It is counted separately, and can differ from the sum of the
+    /// pools' TAO reserves.
     pub staked: Tao,
     /// The emission of the last block.
     pub block_emission: Tao,
 }
 
-/// The TAO that has been destroyed. Runtimes before 608 do not count it.
+/// The TAO that has been destroyed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Removed {
     /// The TAO that still counts as issued.

@@ -10,8 +10,8 @@
 //!    decayed to almost nothing (dust) is removed.
 //! 4. When stake moves to another coldkey within a subnet, unlocked stake moves first. Any locked stake that moves
 //!    stays locked, and a proportional part of the conviction moves with it. A transfer of locked stake fails if the
-//!    receiver has a lock for another hotkey, or does not accept locked alpha. Since runtime 495 the moved lock is for
-//!    the hotkey on which the stake arrives, as if it had been redirected.
+//!    receiver has a lock for another hotkey, or does not accept locked alpha. The moved lock is for the hotkey on
+//!    which the stake arrives, as if it had been redirected.
 //! 5. When a hotkey or a coldkey is swapped, its locks move to the new key.
 //! 6. The module `sums` keeps the sum of all locks for each hotkey.
 //! 7. A lock for a subnet's owner hotkey gets its full conviction immediately. This does not apply on root, where
@@ -435,8 +435,8 @@ pub(crate) fn transfer(
     Ok(())
 }
 
-/// Under older runtimes, if the old coldkey of a swap has locked alpha, checks that the new coldkey accepts locked
-/// alpha or has no hotkeys.
+/// Only for runtimes 425 and 495: if the old coldkey of a swap has locked alpha, checks that the new coldkey accepts
+/// locked alpha or has no hotkeys.
 pub(crate) fn check_swap(
     state: &dyn StateRead,
     old: &AccountId,

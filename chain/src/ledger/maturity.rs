@@ -1,4 +1,4 @@
-//! The immature TAO of each pool, which lowers its subnet's share of the emission under runtime 608.
+//! The immature TAO of each pool, which lowers its subnet's share of the emission.
 //!
 //! Rules:
 //! 1. The TAO with which a user creates a subnet starts immature. The pools of a genesis are mature.

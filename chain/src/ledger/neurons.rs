@@ -205,8 +205,7 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     lifecycle::forget_slots(state, netuid);
 }
 
-/// Removes the UID, the addresses and the certificate of a deregistered hotkey. Since runtime 495, its commitment is
-/// removed too.
+/// Removes the UID, the addresses, the certificate and the commitment of a deregistered hotkey.
 fn forget(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     if super::added_params::runtime(state).commitments_end_with_uid {
         super::identities::forget_commitment(state, netuid, hotkey);

@@ -1,4 +1,4 @@
-//! The tax on the pools' liquidity under runtime 608, which is on if `pool_liquidity_tax_bps` is above 0.
+//! The tax on the pools' liquidity, which is on if `pool_liquidity_tax_bps` is above 0.
 //!
 //! Rules:
 //! 1. The TAO is destroyed, and no longer counts as staked. The alpha leaves the pool and the subnet's issuance.

@@ -4,7 +4,7 @@
 //!
 //! Rules:
 //! 1. `alpha_out` is the alpha outside the pool. A buy adds the bought alpha to `alpha_out`. The buyer's whole payment,
-//!    including the fee, is added to the trading volume. Before runtime 608, all of it also counts as staked.
+//!    including the fee, is added to the trading volume. Only the TAO that enters the pool counts as staked.
 //! 2. A sale subtracts the sold alpha from `alpha_out`. The proceeds of the sale are subtracted from the total of
 //!    staked TAO, and added to the trading volume.
 //! 3. The pool's TAO is in the subnet's account. A buyer's TAO moves there before the trade, and a seller is paid from
@@ -201,9 +201,9 @@ pub(crate) fn stake_into_subnet(
     Ok((alpha_out, Event::StakeAdded { coldkey, hotkey, tao_in, alpha_out, netuid, fee }))
 }
 
-/// Before runtime 608: how much of `amount` the pool accepts. An unused remainder below the existential deposit is
-/// treated as a rounding error, and is included in the result (matches subtensor). Fails if the trade would take all
-/// alpha out of the pool: the price would then be 0, and limit prices would stop working.
+/// Only for runtimes 425 and 495: how much of `amount` the pool accepts. An unused remainder below the existential
+/// deposit is treated as a rounding error, and is included in the result (matches subtensor). Fails if the trade would
+/// take all alpha out of the pool: the price would then be 0, and limit prices would stop working.
 fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Result<Tao, CallError> {
     let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
     let pricing = pricing_with_fee(state, terms.fee_rate(state, netuid));

@@ -214,8 +214,8 @@ pub struct Totals {
     pub registrations_paid: Tao,
     /// The number of epochs that ran.
     pub epochs: u64,
-    /// Alpha that stakers received although it was also counted as recycled. The parameter `ck_burn` causes this double
-    /// counting (matches subtensor).
+    /// Alpha that stakers received although it was also counted as recycled. Only under runtimes 425 and 495 does the
+    /// parameter `ck_burn` cause this double counting (matches subtensor).
     pub recycled_and_paid: Alpha,
 }
 

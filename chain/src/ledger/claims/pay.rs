@@ -1,4 +1,4 @@
-//! Claiming root dividends (emission.md section 9).
+//! Claiming root dividends under runtime 425 (docs/old-releases.md). Other networks use `extensions/baskets` instead.
 //!
 //! Rules:
 //! 1. A claim visits all hotkeys that a coldkey has staked to. For each hotkey, it visits the subnets in ascending

@@ -9,11 +9,8 @@
 //!    subnet's owner hotkey have separate sums too. These sums are stored under the *owner role* instead of under a
 //!    particular hotkey.
 //! 2. A sum changes with time in the same way as a single lock that has the same mass and conviction.
-//! 3. *Rolling* a lock or a sum updates it to the current block. Before runtime 608, this module reproduces a flaw of
-//!    subtensor. When a rolled lock has decayed, its decrease is subtracted from the sum, but the sum itself is not
-//!    rolled. The sum's `last_update` is still set to the current block. So two changes since the previous update never
-//!    reach the sum: the conviction that its locks gained, and the decay of its other locks. The parameter
-//!    `exact_lock_sums` fixes this flaw. Sums on root are always exact, because they count as votes.
+//! 3. *Rolling* a lock or a sum updates it to the current block. A sum is rolled before a lock is added to it or
+//!    subtracted from it, so it stays exact.
 //!
 //! `locks.rs` reports each change of a lock with `follow`, `add` or `subtract`. A group's `terms.owner` selects the
 //! table: `OWNER_LOCKS` if it is true, and otherwise `HOTKEY_LOCKS` with its index `LOCK_ORDER`. `write` keeps that
@@ -122,6 +119,11 @@ pub(super) fn follow(state: &mut Overlay<'_>, group: &LockGroup, before: &Lock, 
         return subtract(state, group, &difference(*after, &kept));
     }
 
+    // Runtimes 425 and 495 reproduce a flaw of subtensor. When a rolled lock has decayed, its decrease is subtracted
+    // from the sum, but the sum itself is not rolled. So the sum misses the conviction that its locks have gained since
+    // its last update, and the decay of its other locks. The parameter `exact_lock_sums` fixes this. Sums on root are
+    // always exact, because they count as votes.
+    //
     // `difference` saturates, so `lost` is zero for a value that has grown.
     let lost = difference(*before, &kept);
 
@@ -139,8 +141,8 @@ pub(super) fn follow(state: &mut Overlay<'_>, group: &LockGroup, before: &Lock, 
 /// Rolls a sum to the block `lock.last_update`, then adds the lock.
 pub(super) fn add(state: &mut Overlay<'_>, group: &LockGroup, lock: &Lock) {
     let total = sum(rolled(state, group, lock.last_update), lock);
-    // `settled` gives the owner's sum its full conviction, and turns a sum that is only dust into 0. Under runtime 608,
-    // that waits until the sum is next rolled.
+    // `settled` gives the owner's sum its full conviction, and turns a sum that is only dust into 0. That waits until
+    // the sum is next rolled; only old runtimes do it at once.
     let is_settled = old_rules::locks::keeps_rough_sums(state);
     write(state, group, if is_settled { total.settled(group.terms.owner) } else { total });
 }
