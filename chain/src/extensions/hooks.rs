@@ -101,7 +101,7 @@ pub(crate) fn check_for_pool(
 }
 
 /// Checks that the signer has an account, unless a real account pays for it, and that the fee leaves its payer the
-/// existential deposit. Since runtime 495, a hotkey or an earlier transaction counts as an account.
+/// existential deposit. A signer with a hotkey or an earlier transaction counts as having an account.
 fn check_accounts(state: &dyn StateRead, body: &Body, needed: Tao) -> Result<(), InvalidTransaction> {
     let Body { signer, call, .. } = body;
     let exists = !accounts::balance(state, signer).is_zero()
@@ -296,7 +296,7 @@ pub(crate) fn lockable_alpha(state: &dyn StateRead, netuid: u16, subnet: &Subnet
     burned::lockable(state, netuid, subnet)
 }
 
-/// Settles waiting root dividends, in place of the automatic claims. Returns `None` if the runtime has no baskets.
+/// Settles the waiting root dividends of one hotkey. Returns `None` under runtime 425, which has no baskets.
 pub(crate) fn settle_root_dividends(state: &mut Overlay<'_>) -> Option<Vec<Event>> {
     if runtime(state).baskets { Some(Vec::from_iter(baskets::settle_next(state))) } else { None }
 }

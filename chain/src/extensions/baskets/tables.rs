@@ -1,4 +1,4 @@
-//! Baskets: the funds into which root dividends go from runtime 495 on (baskets.md).
+//! Baskets: the funds into which root dividends go (baskets.md).
 //!
 //! The rest of the crate knows this module as `ledger::baskets`. `ledger/claims.rs` calls `credit` for each root
 //! dividend, `follow_stake` when a root stake changes, and `rename` in a hotkey swap. Any code that changes a root

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. Burned alpha stays in `alpha_out`, but belongs to nobody. At the genesis, all of `alpha_out` that nobody owns
 //!    counts as burned.
-//! 2. Since runtime 495, the change of a subnet's owner needs the count. Under 425, it is only a record for clients.
+//! 2. The takeover of a subnet needs the count, because burned alpha cannot be locked.
 
 use crate::{
     extensions::records,
@@ -30,7 +30,7 @@ pub fn counted(state: &dyn StateRead, netuid: u16) -> Alpha {
     ALPHA_BURNED.read(state, &netuid)
 }
 
-/// The counted alpha of a subnet, or zero if the runtime keeps the count only as a record for clients.
+/// The counted alpha of a subnet, or zero under runtime 425, which keeps the count only as a record for clients.
 pub(crate) fn relied_on(state: &dyn StateRead, netuid: u16) -> Alpha {
     if runtime(state).takeover_by_leader { counted(state, netuid) } else { Alpha::ZERO }
 }

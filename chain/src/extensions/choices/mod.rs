@@ -2,8 +2,8 @@
 //!
 //! Rules:
 //! 1. Only a subnet with Null consensus can have more than [`MAX_UIDS`] slots.
-//! 2. Since runtime 495, the owner can close the registration by burn, and set the difficulty of a proof of work. But
-//!    one way to register must stay open.
+//! 2. The owner can close the registration by burn, and set the difficulty of a proof of work. But one way to register
+//!    must stay open.
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -44,7 +44,8 @@ pub fn terms(state: &dyn StateRead, netuid: u16, param: &Param) -> Param {
     }
 }
 
-/// The lowest allowed value of `alpha_low` and `alpha_high`, in 65,535ths. Runtime 425 rounds 2.5 % down, and 495 up.
+/// The lowest allowed value of `alpha_low` and `alpha_high`, in 65,535ths. It is 2.5 %, rounded up; older rules round
+/// it down.
 pub(crate) fn min_alpha(state: &dyn StateRead) -> u16 {
     if has_rule(state, RuntimeRule::HigherMinAlpha) { 1_639 } else { 1_638 }
 }

@@ -9,12 +9,12 @@
 //! `set_min_collateral`. `dispatch` undoes the writes of a call that fails.
 //!
 //! Rules:
-//! 1. Since runtime 495, one trade buys alpha with the whole charge of a registration, and the block's author gets its
-//!    fee. The top-up's share of the alpha is staked and locked. The rest is destroyed.
+//! 1. One trade buys alpha with the whole charge of a registration, and the block's author gets its fee. The top-up's
+//!    share of the alpha is staked and locked. The rest is destroyed.
 //! 2. A trade that buys collateral must fill within 5 % of the pool's price.
 //! 3. A registration gives the entry the subnet's present drain ratio. The other calls keep the entry's ratio.
-//! 4. `add_collateral` locks free stake first. It buys the rest for its value at the moving price. So it locks less
-//!    than was asked for if the pool's price is higher. If the pool's price is lower, the surplus stays free.
+//! 4. `add_collateral` locks free stake first. It buys the rest for its value at the moving price, and locks all that
+//!    it buys. So it locks less than was asked for if the pool's price is higher, and more if it is lower.
 
 pub mod tables;
 #[cfg(test)]
@@ -30,7 +30,7 @@ use taonet_subnets::{
     pool::Buy,
 };
 
-/// What a registration at `price` costs the coldkey of `position`; `None` if the runtime has no collateral.
+/// What a registration at `price` costs the coldkey of `position`; `None` under runtime 425, which has no collateral.
 pub(crate) fn charge(state: &dyn StateRead, position: &Position, price: Tao) -> Option<Charge> {
     if !added_params::runtime(state).collateral {
         return None;

@@ -4,7 +4,7 @@
 //! consensus. An `index` names one mechanism of one subnet.
 //!
 //! Rules:
-//! 1. Since runtime 495, each epoch stores the consensus of each mechanism, whether or not liquid alpha is on.
+//! 1. Each epoch stores the consensus of each mechanism, whether or not liquid alpha is on.
 //! 2. `liquid_alpha_consensus_mode` chooses between that stored consensus and the one that the epoch computes.
 //! 3. A new neuron has a stored consensus of 0.
 
@@ -41,7 +41,7 @@ pub fn previous(state: &dyn StateRead, index: u16) -> Vec<u16> {
     if is_previous { stored(state, index) } else { Vec::new() }
 }
 
-/// Stores the consensus of an epoch, if the runtime keeps it.
+/// Stores the consensus of an epoch.
 pub(crate) fn store(state: &mut Overlay<'_>, index: u16, consensus: &Vec<u16>) {
     if added_params::runtime(state).liquid_alpha_modes {
         MECHANISM_CONSENSUS.put_or_remove(state, &index, consensus);

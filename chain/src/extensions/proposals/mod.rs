@@ -28,7 +28,7 @@
 //!    The new proposer must have more voice than that proposer. This rule prevents an attacker from keeping the list
 //!    full just by paying deposits.
 //! 6. A proposer pays a deposit. The deposit is returned if the turnout is at least 10% of the total voice, or if the
-//!    proposal ends during safe mode. Otherwise the deposit is recycled.
+//!    proposal ends during safe mode. Otherwise the deposit is destroyed.
 //! 7. A veto ends a proposal. There is one exception: if the proposal only replaces the guardian, a veto merely raises
 //!    its quorum.
 
@@ -334,7 +334,7 @@ fn needs_a_key(call: &Call) -> bool {
     )
 }
 
-/// Ends an open proposal, and returns or recycles its deposit.
+/// Ends an open proposal, and returns or destroys its deposit.
 fn end(state: &mut Overlay<'_>, now: u64, number: u32, proposal: Proposal, status: ProposalStatus) -> Event {
     let ayes = proposal.votes(true);
     let nays = proposal.votes(false);

@@ -17,8 +17,8 @@
 //! 3. The outer call succeeds even if the inner call fails. The event `ProxyExecuted` has the inner call's result.
 //! 4. Only a proxy of the type `Any` gets the rights that the real account has as governance.
 //! 5. The delegate pays the fee, unless the real account has agreed to pay it. The real account never pays a tip, nor
-//!    for a call that the grant refuses, and pays nothing while it is frozen or has announced a swap. Under runtime
-//!    495, only a proxy of the type `Any` can agree for it.
+//!    for a call that the grant refuses, and pays nothing while it is frozen or has announced a swap. Only a proxy of
+//!    the type `Any` can agree for it.
 //! 6. A call without a fee has none through a proxy either. It counts as failed if the inner call fails.
 
 pub mod tables;
@@ -90,7 +90,7 @@ pub(super) fn act(
 pub(super) fn check_filter(state: &dyn StateRead, filter: Filter, call: &Call) -> Result<(), CallError> {
     let is_allowed = filter.all(|proxy_type| proxies::allows(state, proxy_type, call));
 
-    // Since runtime 495, only a proxy of the type `Any` can make the real account pay fees.
+    // Only a proxy of the type `Any` can make the real account pay fees.
     let needs_any = matches!(call, Call::SetRealPaysFee { pays_fee: true, .. }) && is_strict(state);
     ensure(is_allowed && (!needs_any || filter == Filter::OPEN), CallError::ProxyFiltered)
 }
@@ -121,7 +121,7 @@ pub(super) fn check_grant_throughout(
     inner.try_for_each(|one| check_grant_throughout(state, real, delegate, forced, one.call()))
 }
 
-/// Whether proxies have the checks that runtime 495 has added.
+/// Whether proxies have today's checks. This is false only under runtime 425 and under revision 1.
 pub(super) fn is_strict(state: &dyn StateRead) -> bool {
     has_rule(state, RuntimeRule::StrictProxies)
 }

@@ -1,10 +1,11 @@
-//! Slots on root that cost TAO instead of stake (registration.md section 6).
+//! Slots on root: what they cost, and what their holders lend (registration.md section 6).
 //!
 //! A *member* is a hotkey that has a slot on the root subnet. To *lend* is to name a child hotkey on a subnet, which
 //! then validates there with the member's stake weight.
 //!
 //! Rules:
-//! 1. A slot on root costs root's registration price, which rises and falls like that of a subnet. The TAO is recycled.
+//! 1. A slot on root costs root's registration price, which rises and falls like that of a subnet. The TAO is
+//!    destroyed.
 //! 2. If root is full, the new hotkey replaces the member with the least root stake that is not immune, however little
 //!    stake it has itself. In a tie, the member that registered first leaves.
 //! 3. A member lends all its stake weight to the owner hotkey of every subnet on which it has no children: when it
@@ -57,7 +58,7 @@ pub(crate) fn buy(
         old_rules::subnet_calls::too_poor_for_root(state).unwrap_or(CallError::InsufficientTaoBalance);
     ensure(accounts::spendable(state, origin) >= price, too_poor)?;
 
-    // The price is recycled, and the next registration costs more.
+    // The price is destroyed, and the next registration costs more.
     accounts::withdraw(state, origin, price)?;
     issuance::destroy(state, price);
     subnets::update(state, ROOT, |root| {

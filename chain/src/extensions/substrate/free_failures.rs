@@ -16,7 +16,7 @@
 //! 4. A proxy whose inner call fails, and a batch of weights in which every item fails, succeed with events that name
 //!    the errors. They count as failures too.
 //! 5. A hotkey can have only one waiting call of each kind of [`Action`] for a subnet or mechanism ([`Tag`]). For
-//!    native transactions, and under runtime 495, this holds only for commits, of which the second must fail.
+//!    native transactions, this holds only for commits, of which the second must fail.
 
 use super::extrinsic::Extrinsic;
 use crate::{
@@ -300,7 +300,7 @@ fn tag(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Option<Tag> {
     Some(Tag::Turn { action, hotkey: *signer, netuid, mechanism })
 }
 
-/// Under runtime 495, checks that the signer of a commitment is a neuron. Other calls pass.
+/// Checks that the signer of a commitment is a neuron. Other calls pass.
 pub(crate) fn check_commitment(
     state: &dyn StateRead,
     signer: &AccountId,
@@ -315,7 +315,8 @@ pub(crate) fn check_commitment(
     }
 }
 
-/// Whether the pool is that of runtime 495, which also checks commitments, and looks into proxies.
+/// Whether the pool checks commitments, and looks into proxies. This is false only under runtime 425 and under revision
+/// 1.
 fn is_revised(state: &dyn StateRead) -> bool {
     has_rule(state, RuntimeRule::RevisedPoolChecks)
 }

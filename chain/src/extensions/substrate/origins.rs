@@ -16,7 +16,7 @@
 //!    a batch, it is a call that fails.
 //! 4. `Sudo.sudo` succeeds even if its inner call fails. The event `Sudid` has the inner call's result.
 //! 5. A batch passes its origin on, and reports each call and its own end. Only root can put a batch directly into a
-//!    batch. Since runtime 495, a `batch_all` cannot reach another through a proxy either.
+//!    batch. A `batch_all` cannot reach another through a proxy either.
 //! 6. Behind a proxy the origin is the real account. Only a proxy of the type `Any` can call `Sudo.sudo`, and root has
 //!    no proxies.
 
@@ -156,7 +156,7 @@ fn run_call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts:
 
     // Root acts as the governing account, in the calls that accept root.
     let root = governance(state).account;
-    // Since runtime 495, an owner is told that a tempo is out of bounds, instead of getting `BadOrigin`.
+    // An owner is told that a tempo is out of bounds, instead of getting `BadOrigin`.
     let is_tempo = matches!(call, Call::SetParam { param: ParamId::tempo, .. });
     let accepts = if is_tempo && has_revised_checks(state) { Accepts::Both } else { accepts };
     let origin = match (context.signer, accepts) {
@@ -226,8 +226,7 @@ fn check_as_substrate(state: &dyn StateRead, context: Context<'_>, call: &Call) 
 fn batch(state: &mut Overlay<'_>, context: Context<'_>, requests: &[Request], mode: BatchMode) -> CallResult {
     proxies::check_filter(state, context.filter, &Call::Batch { calls: Vec::new(), mode })?;
 
-    // Only root may put a batch into a batch. Since runtime 495, a `batch_all` cannot reach another through a proxy
-    // either.
+    // Only root may put a batch into a batch. A `batch_all` cannot reach another through a proxy either.
     let is_nested = requests.iter().any(|request| matches!(request, Request::Batch(..)));
     let is_all = mode == BatchMode::All;
     let is_all_in_all = is_all && context.is_in_batch_all && proxies::is_strict(state);

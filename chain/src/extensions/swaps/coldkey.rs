@@ -1,38 +1,41 @@
-//! Swapping a coldkey by governance, or after an announcement (peripherals.md section 4). Runtime 608 takes no
-//! announcements. There a coldkey swaps itself through `immediate.rs`, which also uses `swap`.
+//! Moving everything that a coldkey has to its *successor*, the new coldkey (peripherals.md section 4).
 //!
-//! The path of an announcement is `announce`, and later `swap_announced`. `check_successor` decides who may be the new
-//! coldkey, and `swap` moves everything. `dispatch` undoes the writes of a call that fails. `tables.rs`, here called
-//! `swaps::`, stores announcements and restricts the calls of a coldkey that has one.
-//!
-//! The mempool runs only `check_announced` instead of the whole swap, so that function must find the reasons why `swap`
-//! would fail. `count` prices the swap in advance, and must be kept in step with `move_stakes`.
+//! `swap` moves everything. A coldkey that swaps itself reaches it through `immediate.rs`, and governance through
+//! `swap_by_root`. `dispatch` undoes the writes of a call that fails. `count` prices the swap in advance, and must be
+//! kept in step with `move_stakes`.
 //!
 //! Rules:
-//! 1. The coldkey announces the hash of its *successor*, the new coldkey. The swap becomes possible
-//!    `coldkey_swap_delay` blocks later. After another `coldkey_swap_reannounce_delay` blocks, the coldkey can replace
-//!    or withdraw the announcement. Only the first announcement costs `key_swap_cost`.
-//! 2. Normally the successor must be unused: it has never staked, and is not a hotkey. An attacker could exploit this
-//!    to block the swap, for example by transferring stake to the successor. To defeat this attack, a used successor
-//!    can agree to the swap. It either calls `accept_coldkey_swap`, or opts in to receiving locked stake.
+//! 1. Everything moves to the successor: identity, subnets, stakes with their root dividends, hotkeys, locks, and
+//!    finally the balance. A successor that is already in use keeps its settings. The old coldkey's guard (its daily
+//!    spending limit) is removed, and does not pass to the successor.
+//! 2. Governance needs no consent for a swap. But the successor must be no hotkey and have no lock, and the swap must
+//!    not be very large.
+//! 3. A coldkey is *frozen* after `freeze_coldkey`. When governance swaps a frozen coldkey, any successor is allowed,
+//!    so that an attacker cannot block this rescue by spoiling the successor. Swaps that the token holders decide by
+//!    vote have the same exemption. If moving all stakes of a frozen coldkey would exceed half of a block's cost limit,
+//!    only the oldest stakes move. The coldkey keeps the other stakes and stays frozen, and governance can repeat the
+//!    swap.
+//!
+//! Only under runtimes 425 and 495 does a coldkey swap itself with `announce`, and later `swap_announced`. `tables.rs`,
+//! here called `swaps::`, stores announcements and restricts the calls of a coldkey that has one. The mempool runs only
+//! `check_announced` instead of the whole swap, so that function must find the reasons why `swap` would fail.
+//!
+//! Rules of announcements:
+//! 4. The coldkey announces the hash of its successor. The swap becomes possible `coldkey_swap_delay` blocks later.
+//!    After another `coldkey_swap_reannounce_delay` blocks, the coldkey can replace or withdraw the announcement. Only
+//!    the first announcement costs `key_swap_cost`.
+//! 5. Under 495, the successor need not agree if it passes the checks of rule 2. Under 425, it must normally be unused:
+//!    it has never staked, and is not a hotkey. An attacker could exploit this to block the swap, for example by
+//!    transferring stake to the successor. To defeat this attack, a used successor can agree to the swap. It either
+//!    calls `accept_coldkey_swap`, or opts in to receiving locked stake.
 //!
 //!    Each coldkey has a bounded list of hotkeys, and a swap adds to the successor's list. An attacker could fill that
 //!    list by swapping their own coldkey to the same successor. So a swap can fill at most half of the list, unless the
 //!    successor has called `accept_coldkey_swap`.
-//! 3. Everything moves to the successor: identity, subnets, stakes with their root dividends, hotkeys, locks, and
-//!    finally the balance. A successor that is already in use keeps its settings. The old coldkey's guard (its daily
-//!    spending limit) is removed, and does not pass to the successor.
-//! 4. The swap must fit into one block, and the announcement checks this. From then on nobody can transfer stake to the
-//!    old coldkey, because additional stakes could make the swap too large.
-//! 5. If a coldkey is stolen, its owner can still sign with it to dispute the thief's announcement. Then nothing moves
-//!    until governance resets the coldkey. Governance can also swap directly.
-//! 6. A coldkey is *frozen* after a dispute (rule 5) or after `freeze_coldkey`. When governance swaps a frozen coldkey,
-//!    a used successor is always allowed. Otherwise an attacker could block this rescue as in rule 2. Swaps that the
-//!    token holders decide by vote have the same exemption. If moving all stakes of a frozen coldkey would exceed half
-//!    of a block's cost limit, only the oldest stakes move. The coldkey keeps the other stakes and stays frozen, and
-//!    governance can repeat the swap.
-//! 7. Under runtime 495 a used successor need not agree, unless it is a hotkey, has a lock, or the swap is very large.
-//!    A coldkey that has announced a swap can still receive stake.
+//! 6. The swap must fit into one block, and the announcement checks this. Under 425, from then on nobody can transfer
+//!    stake to the old coldkey, because additional stakes could make the swap too large.
+//! 7. If a coldkey is stolen, its owner can still sign with it to dispute the thief's announcement. That freezes the
+//!    coldkey until governance resets or swaps it.
 
 use super::hotkey::pay;
 use crate::{
@@ -46,7 +49,7 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// The most stakes that a coldkey swap moves under runtime 495, unless the successor has accepted it.
+/// The most stakes that a coldkey swap moves, unless it is a rescue, or the successor has accepted its announcement.
 const MAX_MERGED_STAKES: usize = 1_024;
 
 /// The cost of moving one stake (a share in a hotkey's pool on one subnet) to another coldkey.
@@ -99,7 +102,7 @@ fn split_hotkeys(state: &dyn StateRead, old: &AccountId) -> (Vec<AccountId>, Vec
     (moving, staying)
 }
 
-/// Announces that the coldkey with this hash will replace `origin`.
+/// Only for runtimes 425 and 495: announces that the coldkey with this hash will replace `origin`.
 pub(crate) fn announce(state: &mut Overlay<'_>, now: u64, origin: &AccountId, hash: Hash) -> CallResult {
     ensure(old_rules::keys::announces_coldkey_swaps(state), CallError::Deprecated)?;
 
@@ -225,13 +228,13 @@ fn check_successor(
     ensure(!is_announced || hotkeys(old) <= MAX_HOTKEYS / 2, CallError::TooManyHotkeys)
 }
 
-/// Whether a successor that is in use need not agree to the swap, as under runtime 495.
+/// Whether [`check_merge`] decides about a successor that is in use. Under runtime 425 and under revision 1, such a
+/// successor must agree instead.
 fn allows_merging(state: &dyn StateRead) -> bool {
     has_rule(state, RuntimeRule::MergingSwaps)
 }
 
-/// Checks a successor that has not agreed, under runtime 495: it must be no hotkey and have no lock, and the swap must
-/// not be very large.
+/// Checks that the successor is no hotkey and has no lock, and that the swap is not very large.
 pub(super) fn check_merge(
     state: &dyn StateRead,
     now: u64,

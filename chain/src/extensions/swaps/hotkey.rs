@@ -351,10 +351,11 @@ fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -
     let subnet =
         ensure(netuid.is_none_or(|netuid| subnets::exists(state, netuid)), CallError::SubnetNotExists);
     let keys = check_keys(state, origin, swap);
-    // Runtime 495 reports the subnet first, and 425 the keys.
+    // A missing subnet is reported before the keys.
     if is_per_subnet {
         subnet.and(keys)?;
     } else {
+        // Older rules, such as those of runtime 425, report the keys first.
         keys.and(subnet)?;
     }
 

@@ -1,4 +1,4 @@
-//! The swap that a coldkey makes at once, under runtime 608.
+//! The swap that a coldkey makes by itself, at once.
 //!
 //! `swap` checks the *successor*, the new coldkey, and decides which settings it inherits. `coldkey::swap` then moves
 //! everything. Safe mode and guards refuse the call before it gets here (`restrictions::check_call`).

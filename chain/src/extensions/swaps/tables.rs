@@ -1,9 +1,12 @@
 //! Announcements and consents for swaps of coldkeys, and the times of the last swaps of hotkeys (peripherals.md
 //! sections 3 and 4).
 //!
-//! Rules:
-//! 1. Before runtime 608, a coldkey's owner announces the hash of the new coldkey and then waits for a delay. If a
-//!    thief made the announcement, the delay gives the real owner time to dispute it.
+//! A coldkey swaps itself at once (`immediate.rs`), and its successor may have to consent. A coldkey that is *frozen*
+//! is stored as a disputed announcement.
+//!
+//! Only under runtimes 425 and 495 does a coldkey announce its swap:
+//! 1. A coldkey's owner announces the hash of the new coldkey and then waits for a delay. If a thief made the
+//!    announcement, the delay gives the real owner time to dispute it.
 //! 2. After the announcement, the coldkey can only complete, dispute or withdraw the swap. A dispute freezes the
 //!    coldkey until governance resets the swap.
 //! 3. A thief cannot use fees to drain a coldkey that has announced a swap. The coldkey's tips are limited, and its

@@ -104,7 +104,7 @@ struct Prechecks<'a> {
     state: &'a dyn StateRead,
     now: u64,
     hotkey: &'a AccountId,
-    /// Whether the runtime is newer than 425.
+    /// False only under runtime 425, which makes fewer checks.
     is_strict: bool,
     /// Whether the mempool is asking, and not the execution of a block.
     is_pool: bool,
@@ -215,7 +215,7 @@ impl<'a> Prechecks<'a> {
         }
     }
 
-    /// Since runtime 495, a batch needs at least one item, and can have at most one for each subnet.
+    /// A batch needs at least one item, and can have at most one for each subnet.
     fn check_length(&self, items: usize) -> Result<(), CallError> {
         let fits = !self.is_strict || (1..=subnets::netuids(self.state).len()).contains(&items);
         ensure(fits, CallError::InvalidBatchLength)

@@ -1,4 +1,4 @@
-//! Registration by proof of work since runtime 495 (miners.md section 3).
+//! Registration by proof of work (miners.md section 3).
 //!
 //! Rules:
 //! 1. The subnet's owner allows it with `pow_registration_allowed`. The coldkey signs, and pays no fee, no burn and no

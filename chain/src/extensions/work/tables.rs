@@ -1,4 +1,4 @@
-//! The difficulty and the age of proofs of work since runtime 495 (miners.md section 3).
+//! The difficulty and the age of proofs of work (miners.md section 3).
 //!
 //! Rules:
 //! 1. The parameter `difficulty` is the price of a registration by work. It falls in every block as the burn price

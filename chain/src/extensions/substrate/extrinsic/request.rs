@@ -37,14 +37,14 @@ const SUDO_AS: [u8; 2] = [SUDO, 3];
 const SET_TEMPO: [u8; 2] = [7, 139];
 const SUDO_SET_TEMPO: [u8; 2] = [19, 30];
 
-/// `SubtensorModule.set_tempo` and `set_activity_cutoff_factor`, which do nothing under runtime 495.
+/// `SubtensorModule.set_tempo` and `set_activity_cutoff_factor`, which succeed and do nothing.
 const RETIRED: [[u8; 2]; 2] = [SET_TEMPO, [7, 140]];
 
 /// A call of mainnet.
 pub(crate) enum Request {
     /// A call without inner calls, and the origins that it accepts.
     Call(Call, Accepts),
-    /// Like `Call`, for a call that newer runtimes accept and ignore.
+    /// Like `Call`, for a call that is accepted and ignored. Only runtime 425 still makes it.
     Retired(Call, Accepts),
     /// `Utility.batch`, `batch_all` or `force_batch`.
     Batch(Vec<Request>, BatchMode),

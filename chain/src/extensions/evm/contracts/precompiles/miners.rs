@@ -1,5 +1,5 @@
-//! The functions for what a subnet can choose since runtime 495: Null consensus, collateral, proof of work, and the
-//! consensus of liquid alpha. Under runtime 425 the reads give the defaults, and the writes revert.
+//! The functions for what a subnet can choose: Null consensus, collateral, proof of work, and the consensus of liquid
+//! alpha. Under runtime 425 the reads give the defaults, and the writes revert.
 
 use super::set;
 use crate::{
