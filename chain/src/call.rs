@@ -12,8 +12,8 @@
 //! an arm in `calls/dispatch.rs` and in `call/stake_flow.rs`, and a row in `extrinsic/calls/native.rs` of the Substrate
 //! extension. "Add a call" in docs/contributing/recipes.md lists all steps.
 //!
-//! A *runtime*, such as 425 or 495, is a version of subtensor's rules. A *revision* is a version of taonet's own
-//! corrections to them. A network's genesis fixes both.
+//! A *runtime*, such as 608, is a version of subtensor's rules. A *revision* is a version of taonet's own corrections
+//! to them. A network's genesis fixes both.
 
 mod filters;
 mod nesting;
@@ -497,7 +497,7 @@ calls! {
     /// Moves TAO to the signer from its deposit address: the Ethereum address that is the first 20 bytes of its key.
     183 evm_withdraw EvmWithdraw { address: Address, amount: Tao } costs 100, by ONLY_ANY;
 
-    // Choices of a subnet under runtime 495 (miners.md).
+    // Choices of a subnet (miners.md).
 
     /// Locks `alpha` more as the collateral of the signer's hotkey. Free stake is locked first. The rest is bought, at
     /// a price of at most `limit` RAO per whole alpha.
@@ -563,8 +563,8 @@ impl Call {
     /// Whether the call has no fee. In a native transaction, such a call can enter a block only if it succeeds.
     pub fn is_free(&self) -> bool {
         match self {
-            // Old runtimes ignore an oversized certificate. Under revision 1 such a call pays a fee. The chain
-            // asks `calls::is_free`, which knows the revision.
+            // An oversized certificate costs a fee only under revision 1. The chain asks `calls::is_free`, which knows
+            // the revision.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
             Call::ProxyAnnounced { .. } => false,
             // A call that is made for another account is free if the inner call is.

@@ -658,7 +658,7 @@ call_errors! {
     1086 KeepStakeBlockedByCollateral PolicyViolation "The old hotkey has collateral, which must follow its UID."
         "Swap the hotkey without keeping the stake.";
 
-    // Baskets, and the stake of runtime 495.
+    // Baskets, and further errors of staking.
     1120 ReplacedByBaskets Disabled "Baskets have no claim types, no automatic claims and no thresholds of subnets."
         "Claim with `taonet root claim`. The only threshold is root_claim_threshold of subnet 0.";
     1121 TooManyStakingHotkeys LimitExceeded

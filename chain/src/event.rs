@@ -429,7 +429,7 @@ events! {
         tao: Tao,
     } = 242,
 
-    // Choices of a subnet under runtime 495.
+    // Choices of a subnet.
     /// More of a hotkey's stake became collateral. `total_locked` is all its collateral on the subnet.
     CollateralLocked { netuid: u16, hotkey: AccountId, locked: Alpha, total_locked: Alpha } = 224,
     /// The floor of a hotkey's collateral was set.

@@ -8,8 +8,7 @@
 //! `Some` for the calls that remove alpha from a stake, which are those whose fee a stake may pay.
 //!
 //! Rules:
-//! 1. A fee is paid in TAO to the author of the block, and is not refunded if the call fails. Under runtime 495,
-//!    fees and tips are recycled instead.
+//! 1. A fee is paid in TAO to the author of the block, and is not refunded if the call fails.
 //! 2. If the signer has too little TAO, a stake can pay the fee instead. The call must remove alpha from exactly one
 //!    stake, as `remove_stake` does. The chain sells enough of that stake to cover the fee, and the author gets the
 //!    TAO. The pool charges no trading fee for this sale. Locked or slashable stake cannot pay. A tip is always paid in
@@ -201,8 +200,8 @@ fn pay_with_stake(
         return pools::sell_stake_for(state, block, position, alpha, receiver);
     }
 
-    // The runtime recycles fees. The proceeds stay in the subnet's account at first, and are then paid like any
-    // other fee.
+    // Runtime 495 recycles fees. The proceeds stay in the subnet's account at first, and are then paid like any other
+    // fee.
     let account = accounts::subnet_account(position.netuid);
     let tao = pools::sell_stake_for(state, block, position, alpha, account)?;
     accounts::withdraw(state, &account, tao)?;

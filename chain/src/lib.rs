@@ -15,7 +15,7 @@
 //! The modules form layers. From the bottom up, these are: the basic types, [`state`], [`ledger`], [`calls`],
 //! [`contracts`], [`hooks`], [`step`] and [`fees`], [`admit()`], [`execute`](mod@execute). A module uses only layers
 //! below its own. The folder `extensions` has the optional features, such as [`contracts`] and [`extrinsic`]. A first
-//! reader can skip it, and also `old_rules`, which only networks of old revisions need.
+//! reader can skip it, and also `old_rules`, which only networks with an old runtime or revision need.
 //!
 //! | to find | read |
 //! |---|---|

@@ -20,9 +20,9 @@
 //!    this chain cannot follow (`usable`). They never reach a genesis, where a later release could give them a
 //!    meaning.
 //! 6. A dump keeps limits that are outside today's ranges (`ranges::UNBOUNDED`). A note lists them.
-//! 7. A dump of runtime 608 has the parts of the owner, the validators and the miners. They become the subnet's split,
-//!    unless the table sets one. The dump does not say what happens to the rest, so that is burned. Parts
-//!    that are more than the whole are refused.
+//! 7. A dump can have the parts of the owner, the validators and the miners. They become the subnet's split, unless the
+//!    table sets one. The dump does not say what happens to the rest, so that is burned. Parts that are more than the
+//!    whole are refused.
 
 use crate::{
     genesis::{

@@ -1,14 +1,14 @@
 //! The runtime that a genesis names, and what follows from it for block 0.
 //!
-//! A *runtime* is a release of subtensor's rules, known by its number, such as 425 or 495.
+//! A *runtime* is a release of subtensor's rules, known by its number, such as 608.
 //!
 //! Rules:
 //! 1. A file has the key `runtime` at its top, or among its parameters. Without it, a genesis has the first runtime,
 //!    and its hash is the same as before other runtimes were added.
 //! 2. Setting a parameter that the runtime lacks is an error, because it would silently do nothing.
-//! 3. In newer runtimes, a *split* divides a subnet's alpha among burning, recycling, the owner, validators and miners.
-//!    A subnet that names no part of its split gets the one that equals its owner's cut. Mainnet converted its subnets
-//!    in the same way.
+//! 3. A *split* divides a subnet's alpha among burning, recycling, the owner, validators and miners. A subnet that
+//!    names no part of its split gets the one that equals its owner's cut. Mainnet converted its subnets in the same
+//!    way.
 //! 4. A copy of another network also has the values that the emission had stored there.
 //!
 //! The file has three parts. The `with_` methods edit a genesis before it is used, which can change its hash.

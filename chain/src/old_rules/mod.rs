@@ -1,8 +1,12 @@
 //! The behavior of networks with old revisions or runtimes. A reader of today's rules can skip this folder.
 //!
 //! Stored blocks must give their old results, even where a rule was wrong. So when taonet corrects a rule, or subtensor
-//! changes one, its old form moves here, and the rule itself shows only what holds today.
-//! [`revisions`](crate::params::revisions) lists the corrections, and [`changes`](crate::params::changes) the changes.
+//! changes one, its old form moves here. [`revisions`](crate::params::revisions) lists the corrections, and
+//! [`changes`](crate::params::changes) the changes.
+//!
+//! Not all old behavior is in this folder. What tells runtime 425 from 495 stays inside today's functions, behind the
+//! flags of `Runtime` and behind `has_rule` ([`runtimes`](crate::params::runtimes)). Many functions here only answer
+//! yes or no, and leave the old branch to their caller. The old arithmetic is in the crate `taonet_subnets`.
 //!
 //! Rules:
 //! 1. Today's code calls into this folder with a single line. On a network with today's rule, that call has no

@@ -4,8 +4,7 @@
 //! Rules:
 //! 1. A change is a row of the table below, with the first [runtime](super::runtimes) that has it. A released runtime
 //!    never gains or loses a row, because stored blocks are executed again.
-//! 2. Today's rules never test for a change themselves. The behavior before it is in `old_rules`, which tests for it by
-//!    name.
+//! 2. Today's rules never test for a change themselves. They ask `old_rules`, which tests for it by name.
 //! 3. A row also covers what taonet has wrong under the older runtimes, which are no longer corrected.
 
 use super::runtimes::Runtime;

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. The genesis names a runtime by subtensor's number for it. If it names none, the network has the first one.
 //! 2. Each runtime is an entry of [`Runtime::ALL`]. An entry never changes, because stored blocks are executed again.
-//! 3. The flags tell 425 from 495. Later runtimes add no flag: their rules are [`changes`](super::changes), and what
-//!    those replace is in `old_rules`. No other code compares numbers.
+//! 3. The flags tell 425 from 495. Today's code tests them in place. Later runtimes add no flag: their rules are
+//!    [`changes`](super::changes), for which only `old_rules` tests. No other code compares numbers.
 //!
 //! Code gets a network's runtime from `added_params::runtime`. The state holds only its number, as the parameter
 //! `runtime`, whose range in `table.rs` must include every entry. A new `RuntimeRule` needs its correction in
@@ -13,7 +13,8 @@
 
 use super::ParamId;
 
-/// A version of subtensor's rules, as a set of feature flags.
+/// A version of subtensor's rules, as a set of feature flags. Today's runtime has all flags set, except `recycled_fees`
+/// and `childkey_take_to_owner`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Runtime {
