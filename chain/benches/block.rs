@@ -10,8 +10,7 @@ use taonet_chain::{
 use taonet_subnets::amount::Tao;
 
 fn dev() -> MemoryChain {
-    MemoryChain::new(&Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST))
-        .expect("the preset builds")
+    MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds")
 }
 
 /// Returns `count` signed transfers between the dev accounts, ordered by nonce.

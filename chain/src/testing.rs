@@ -1,7 +1,6 @@
 //! Shared test helpers: dev keys, a dev chain, and calls without signatures.
 //!
-//! These networks have the newest revision, as a new network does. The presets themselves have the first one, so a test
-//! starts from [`dev_genesis`], and names an old revision if it wants one.
+//! These networks have the newest runtime and revision, as a new network does. A test of old behavior names its version.
 
 use crate::{
     AccountId, BlockContext, Body, Call, CallError, DevOptions, Event, Genesis, Keypair, Transaction,
@@ -9,11 +8,18 @@ use crate::{
     extrinsic::{Edition, Extrinsic, SPEC_VERSION, TRANSACTION_VERSION, blake2_256},
     ledger::{accounts, tables},
     memory::MemoryChain,
-    params::{revisions::Revision, runtimes::Runtime},
+    params::{
+        revisions::{Revision, RuntimeName},
+        runtimes::Runtime,
+    },
     state::{MemoryState, Overlay},
 };
 use parity_scale_codec::{Compact, Encode};
-use proptest::{sample::select, strategy::Strategy};
+use proptest::{
+    prop_oneof,
+    sample::select,
+    strategy::{Just, Strategy},
+};
 use taonet_subnets::amount::Tao;
 
 pub(crate) fn key(uri: &str) -> Keypair {
@@ -29,49 +35,39 @@ pub(crate) fn prefix(table: &str) -> u8 {
     tables().find(|info| info.name == table).expect("a table").prefix
 }
 
-/// The dev genesis under the newest revision.
+/// The dev genesis.
 pub(crate) fn dev_genesis() -> Genesis {
-    dev_genesis_with(DevOptions::default())
-}
-
-/// Like [`dev_genesis`], with other options.
-pub(crate) fn dev_genesis_with(options: DevOptions) -> Genesis {
-    Genesis::dev(options).with_revision(Revision::LATEST)
-}
-
-/// Draws a revision for a property.
-pub(crate) fn any_revision() -> impl Strategy<Value = Revision> {
-    select(Vec::from_iter(Revision::all()))
+    Genesis::dev(DevOptions::default())
 }
 
 /// A dev chain at block 0.
 pub(crate) fn chain() -> MemoryChain {
-    chain_of(Revision::LATEST)
+    MemoryChain::new(&dev_genesis()).expect("the preset builds")
+}
+
+/// The dev genesis under the runtime with this number.
+pub(crate) fn genesis_of(runtime: u32) -> Genesis {
+    dev_genesis().with_runtime(Runtime::up_to(runtime))
+}
+
+/// A dev chain under the runtime with this number, at block 0.
+pub(crate) fn chain_of(runtime: u32) -> MemoryChain {
+    MemoryChain::new(&genesis_of(runtime)).expect("the preset builds")
 }
 
 /// A dev chain of this revision, at block 0.
-pub(crate) fn chain_of(revision: Revision) -> MemoryChain {
-    MemoryChain::new(&dev_genesis().with_revision(revision)).expect("the preset builds")
+pub(crate) fn chain_of_revision(revision: Revision) -> MemoryChain {
+    MemoryChain::new(&under(revision, dev_genesis())).expect("the preset builds")
 }
 
-/// The dev genesis under the newest runtime, whose rules the code implements.
-pub(crate) fn newest_genesis() -> Genesis {
-    dev_genesis().with_runtime(Runtime::LATEST)
+/// `genesis` under this revision, and under the newest runtime that the revision has.
+pub(crate) fn under(revision: Revision, genesis: Genesis) -> Genesis {
+    genesis.with_runtime(RuntimeName::Latest.under(revision)).with_revision(revision)
 }
 
-/// A dev chain under the newest runtime, at block 0.
-pub(crate) fn newest_chain() -> MemoryChain {
-    MemoryChain::new(&newest_genesis()).expect("the preset builds")
-}
-
-/// The dev genesis under runtime 495.
-pub(crate) fn genesis_of_495() -> Genesis {
-    dev_genesis().with_runtime(Runtime::up_to(495))
-}
-
-/// A dev chain under runtime 495, at block 0.
-pub(crate) fn chain_of_495() -> MemoryChain {
-    MemoryChain::new(&genesis_of_495()).expect("the preset builds")
+/// Draws a revision for a property: the newest in half of the cases.
+pub(crate) fn any_revision() -> impl Strategy<Value = Revision> {
+    prop_oneof![Just(Revision::LATEST), select(Vec::from_iter(Revision::all()))]
 }
 
 /// The state of a dev chain at block 0.
@@ -156,7 +152,7 @@ pub(crate) fn check_errors_under_all_revisions(number: u64, rows: &[Row]) {
 }
 
 fn check_errors_under(revision: Revision, number: u64, rows: Vec<Row>) {
-    let base = chain_of(revision).state;
+    let base = chain_of_revision(revision).state;
     for (name, setup, signer, failing, error) in rows {
         let mut before = Overlay::new(&base);
         setup(&mut before);

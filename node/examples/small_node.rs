@@ -17,13 +17,14 @@ use clap::Parser;
 use prometheus_client::registry::Registry;
 use std::{
     collections::BTreeSet,
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::ExitCode,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 use taonet_chain::{
     Body, Call, DevOptions, Genesis, Hash, Keypair, Network, Transaction,
     genesis::{DEV_NETUID, DEV_VALIDATORS},
+    params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_consensus::{Committed, Incoming, Outgoing, Replica, Time, Timer, snapshot::MAX_CHUNK_BYTES};
 use taonet_node::store::{History, RocksStore};
@@ -62,10 +63,13 @@ struct Node {
 impl Node {
     /// Opens the database, or creates it with block 0, and connects to the peers.
     async fn start(options: Options) -> Result<Node> {
+        let is_first_start = !options.dir.exists();
+        std::fs::create_dir_all(&options.dir)?;
+
         // All nodes of a network must begin with the same genesis. Its hash names the network in every signature.
         let genesis = match &options.genesis {
             Some(file) => taonet_node::config::load_genesis(file)?,
-            None => Genesis::dev(DevOptions::default()).with_newest_revision(),
+            None => dev_genesis(&options.dir)?,
         };
         let network = Network { genesis: genesis.hash(), branch: 0 };
 
@@ -73,8 +77,6 @@ impl Node {
         let follower = format!("//follower//{}", std::process::id());
         let key = Keypair::from_uri(&options.authority.map_or(follower, DevOptions::authority_uri))?;
 
-        let is_first_start = !options.dir.exists();
-        std::fs::create_dir_all(&options.dir)?;
         let store = RocksStore::open(&options.dir.join("db"), &genesis, History::Archive)?;
 
         // libp2p runs in a task of its own. We talk to it through two channels: commands and events.
@@ -182,6 +184,27 @@ impl Node {
         }
         Ok(())
     }
+}
+
+/// The genesis of the development network. `Genesis::dev` has the newest rules, which change with taonet's releases, so
+/// the node's folder keeps a copy.
+fn dev_genesis(dir: &Path) -> Result<Genesis> {
+    let file = dir.join("genesis.toml");
+    let database = dir.join("db");
+    if file.exists() {
+        return Ok(taonet_node::config::load_genesis(&file)?);
+    }
+
+    let genesis = Genesis::dev(DevOptions::default());
+    if !database.exists() {
+        std::fs::write(&file, genesis.to_toml())?;
+        return Ok(genesis);
+    }
+
+    // Up to 0.13.0, this example kept no copy, and ran the first runtime.
+    let genesis = genesis.with_runtime(Runtime::FIRST);
+    let mut earlier = Revision::all().map(|revision| genesis.clone().with_revision(revision));
+    Ok(earlier.find(|old| RocksStore::open(&database, old, History::Archive).is_ok()).unwrap_or(genesis))
 }
 
 /// The first transaction of a validator: weights for three of the miners.

@@ -598,7 +598,7 @@ mod tests {
 
     #[test]
     fn the_first_violated_invariant_is_the_reason_to_stop() {
-        let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+        let genesis = Genesis::dev(DevOptions::default());
         let (_, changes) = genesis.build().expect("the preset builds");
         let mut state = MemoryState::default();
         state.apply(&changes);

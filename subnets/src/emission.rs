@@ -56,11 +56,11 @@ fn fraction_of_u16(parts: u16) -> U96F32 {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ShareRule {
     /// In proportion to the moving price, after its [`Candidate::discount`].
+    #[default]
     Price,
     /// In proportion to the net flow of TAO into the subnet. In force from November 2025 to June 2026.
     Flow(FlowRule),
     /// In proportion to `moving_price * (1 - miner_burned)`; see [`Candidate`]. In force under runtimes 425 and 495.
-    #[default]
     PriceAndMiners,
 }
 
@@ -409,7 +409,7 @@ mod tests {
         assert!(pool.reweigh(Tao::new(6_865_366), Alpha::new(171_634_168)));
         assert_eq!(pool.quote_weight.quote(), 499_999_999_999_991_000);
         let bought = pool
-            .buy(Tao::new(18_134_633), DEFAULT_BUY_LIMIT, crate::pool::Pricing::before_608(0))
+            .buy(Tao::new(18_134_633), DEFAULT_BUY_LIMIT, crate::pool::Pricing::new(0))
             .expect("the pool is large");
         assert_eq!(bought.paid_out, Alpha::new(453_365_413));
 

@@ -376,25 +376,23 @@ mod tests {
     fn the_examples_of_the_specification() {
         let mut pool = example(WEIGHT_SCALE / 2);
         assert_eq!(pool.price().to_bits(), 922_337_203_685_477_580);
-        let buy =
-            pool.buy(Tao::whole(10), DEFAULT_BUY_LIMIT, Pricing::before_608(FEE)).expect("the pool is large");
+        let buy = pool.buy(Tao::whole(10), DEFAULT_BUY_LIMIT, Pricing::new(FEE)).expect("the pool is large");
         let expected = (Tao::new(9_994_964_523), Alpha::new(199_879_312_593), Tao::new(5_035_477));
         assert_eq!((buy.paid_in, buy.paid_out, buy.fee), expected);
 
         let sell = example(WEIGHT_SCALE / 2)
-            .sell(Alpha::whole(1_000), DEFAULT_SELL_LIMIT, Pricing::before_608(FEE))
+            .sell(Alpha::whole(1_000), DEFAULT_SELL_LIMIT, Pricing::new(FEE))
             .expect("large");
         let expected = (Alpha::new(999_496_452_278), Tao::new(49_949_860_259), Alpha::new(503_547_722));
         assert_eq!((sell.paid_in, sell.paid_out, sell.fee), expected);
 
         let buy = example(WEIGHT_SCALE / 10 * 4)
-            .buy(Tao::whole(10), DEFAULT_BUY_LIMIT, Pricing::before_608(FEE))
+            .buy(Tao::whole(10), DEFAULT_BUY_LIMIT, Pricing::new(FEE))
             .expect("large");
         assert_eq!(buy.paid_out, Alpha::new(133_255_094_702));
 
-        let buy = example(WEIGHT_SCALE / 2)
-            .buy(Tao::whole(50_000), 55_000_000, Pricing::before_608(FEE))
-            .expect("large");
+        let buy =
+            example(WEIGHT_SCALE / 2).buy(Tao::whole(50_000), 55_000_000, Pricing::new(FEE)).expect("large");
         let expected = (Tao::new(4_880_884_817_015), Alpha::new(93_074_821_508_812), Tao::new(2_458_996_656));
         assert_eq!((buy.paid_in, buy.paid_out, buy.fee), expected);
     }
@@ -434,12 +432,12 @@ mod tests {
         ];
         for (before, amount, limit, error) in table {
             let mut after = before;
-            assert_eq!(after.buy(amount, limit, Pricing::before_608(0)), Err(error));
+            assert_eq!(after.buy(amount, limit, Pricing::new(0)), Err(error));
             assert_eq!(after, before);
         }
         let mut pool = Pool { tao: Tao::new(MIN_RESERVE), ..example(WEIGHT_SCALE / 2) };
         assert_eq!(
-            pool.sell(Alpha::new(1), 0, Pricing::before_608(0)),
+            pool.sell(Alpha::new(1), 0, Pricing::new(0)),
             Err(PoolError::ReservesTooLow),
             "the payout would be 0"
         );
@@ -449,12 +447,9 @@ mod tests {
     fn the_first_trade_sets_equal_weights_unless_it_fails() {
         let fresh = Pool { initialised: false, ..example(WEIGHT_SCALE / 10 * 4) };
         let mut pool = fresh;
-        assert_eq!(
-            pool.buy(Tao::whole(1), 50_000_000, Pricing::before_608(0)),
-            Err(PoolError::PriceLimitExceeded)
-        );
+        assert_eq!(pool.buy(Tao::whole(1), 50_000_000, Pricing::new(0)), Err(PoolError::PriceLimitExceeded));
         assert_eq!(pool, fresh);
-        pool.buy(Tao::whole(1), DEFAULT_BUY_LIMIT, Pricing::before_608(0)).expect("the pool is large");
+        pool.buy(Tao::whole(1), DEFAULT_BUY_LIMIT, Pricing::new(0)).expect("the pool is large");
         assert_eq!((pool.quote_weight, pool.initialised), (QuoteWeight::EQUAL, true));
     }
 
@@ -462,14 +457,13 @@ mod tests {
     fn without_a_market_one_alpha_is_one_tao() {
         let mut root = Pool::stable(Tao::whole(5), Alpha::whole(1));
         assert_eq!(root.price(), U64F64::ONE);
-        let buy = root
-            .buy(Tao::whole(2), 0, Pricing::before_608(FEE))
-            .expect("a stable mechanism accepts every trade");
+        let buy =
+            root.buy(Tao::whole(2), 0, Pricing::new(FEE)).expect("a stable mechanism accepts every trade");
         assert_eq!((buy.paid_in, buy.paid_out, buy.fee), (Tao::whole(2), Alpha::whole(2), Tao::ZERO));
         assert_eq!((root.tao, root.alpha), (Tao::whole(7), Alpha::ZERO));
-        assert_eq!(root.max_buy(RAO_PER_TAO - 1, Pricing::before_608(FEE)), Ok(Tao::ZERO));
-        assert_eq!(root.max_sell(RAO_PER_TAO, Pricing::before_608(FEE)), Ok(Alpha::MAX));
-        assert_eq!(max_move(&root, &example(WEIGHT_SCALE / 2), 0, Pricing::before_608(FEE)), Ok(Alpha::MAX));
+        assert_eq!(root.max_buy(RAO_PER_TAO - 1, Pricing::new(FEE)), Ok(Tao::ZERO));
+        assert_eq!(root.max_sell(RAO_PER_TAO, Pricing::new(FEE)), Ok(Alpha::MAX));
+        assert_eq!(max_move(&root, &example(WEIGHT_SCALE / 2), 0, Pricing::new(FEE)), Ok(Alpha::MAX));
     }
 
     /// Wide enough for a product of ten `u64` values.
@@ -481,20 +475,20 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_pool_never_pays_more_than_it_holds(
+        fn a_pool_pays_less_than_it_holds(
             pool in any_pool(), amount: u64, shift in 0u32..64, limit: u64, fee in 0u16..10_000,
         ) {
             let amount = amount >> shift;
             let mut after = pool;
-            if let Ok(buy) = after.buy(Tao::new(amount), limit, Pricing::before_608(fee)) {
-                prop_assert!(buy.paid_out <= pool.alpha);
+            if let Ok(buy) = after.buy(Tao::new(amount), limit, Pricing::new(fee)) {
+                prop_assert!(buy.paid_out < pool.alpha);
                 prop_assert!(u128::from(buy.paid_in.units()) + u128::from(buy.fee.units()) <= u128::from(amount) + 1);
                 prop_assert_eq!(pool.alpha.checked_sub(buy.paid_out), Some(after.alpha));
                 prop_assert_eq!(pool.tao.checked_add(buy.paid_in), Some(after.tao));
             }
             let mut after = pool;
-            if let Ok(sell) = after.sell(Alpha::new(amount), limit, Pricing::before_608(fee)) {
-                prop_assert!(sell.paid_out <= pool.tao);
+            if let Ok(sell) = after.sell(Alpha::new(amount), limit, Pricing::new(fee)) {
+                prop_assert!(sell.paid_out < pool.tao);
                 prop_assert_eq!(pool.tao.checked_sub(sell.paid_out), Some(after.tao));
                 prop_assert_eq!(pool.alpha.checked_add(sell.paid_in), Some(after.alpha));
             }
@@ -503,7 +497,7 @@ mod tests {
         /// Checks invariant 5 of economics.md section 5. The weights are multiples of 0.1, so the tenth power of
         /// `x^b * y^q` can be computed exactly in integers.
         #[test]
-        fn a_trade_lowers_the_product_by_at_most_a_unit(
+        fn no_trade_lowers_the_product(
             pool in any_pool(), tenths in 1u64..10, amount: u64, shift in 0u32..64,
         ) {
             let quote_weight = QuoteWeight::new(WEIGHT_SCALE / 10 * tenths).expect("weight in range");
@@ -511,11 +505,11 @@ mod tests {
             let product = |tao: u64, alpha: u64| raised(tao, tenths) * raised(alpha, 10 - tenths);
             let before = product(pool.tao.units(), pool.alpha.units());
             let (mut bought, mut sold) = (pool, pool);
-            if bought.buy(Tao::new(amount >> shift), u64::MAX, Pricing::before_608(0)).is_ok() {
-                prop_assert!(product(bought.tao.units(), bought.alpha.units() + 1) >= before);
+            if bought.buy(Tao::new(amount >> shift), u64::MAX, Pricing::new(0)).is_ok() {
+                prop_assert!(product(bought.tao.units(), bought.alpha.units()) >= before);
             }
-            if sold.sell(Alpha::new(amount >> shift), 0, Pricing::before_608(0)).is_ok() {
-                prop_assert!(product(sold.tao.units() + 1, sold.alpha.units()) >= before);
+            if sold.sell(Alpha::new(amount >> shift), 0, Pricing::new(0)).is_ok() {
+                prop_assert!(product(sold.tao.units(), sold.alpha.units()) >= before);
             }
         }
 
@@ -635,15 +629,14 @@ mod tests {
     #[test]
     fn the_input_without_its_fee_is_at_most_1_000_times_the_reserve() {
         let buy = |rao, fee| {
-            reserves(1_000, RAO_PER_TAO).quote_buy(Tao::new(rao), u64::MAX, Pricing::before_608(fee)).err()
+            reserves(1_000, RAO_PER_TAO).quote_buy(Tao::new(rao), u64::MAX, Pricing::new(fee)).err()
         };
         assert_eq!(buy(1_000_000, 0), None);
         assert_eq!(buy(1_000_001, 0), Some(PoolError::SwapInputTooLarge));
         assert_eq!(buy(1_000_001, FEE), None);
 
-        let sell = |units| {
-            reserves(RAO_PER_TAO, 1_000).quote_sell(Alpha::new(units), 0, Pricing::before_608(0)).err()
-        };
+        let sell =
+            |units| reserves(RAO_PER_TAO, 1_000).quote_sell(Alpha::new(units), 0, Pricing::new(0)).err();
         assert_eq!(sell(1_000_000), None);
         assert_eq!(sell(1_000_001), Some(PoolError::SwapInputTooLarge));
     }
@@ -652,23 +645,20 @@ mod tests {
     fn the_output_reserve_must_hold_a_million_units() {
         for (reserve, error) in [(1_000_000, None), (999_999, Some(PoolError::ReservesTooLow))] {
             assert_eq!(
-                reserves(1_000, reserve).quote_buy(Tao::new(10), u64::MAX, Pricing::before_608(0)).err(),
+                reserves(1_000, reserve).quote_buy(Tao::new(10), u64::MAX, Pricing::new(0)).err(),
                 error
             );
-            assert_eq!(
-                reserves(reserve, 1_000).quote_sell(Alpha::new(10), 0, Pricing::before_608(0)).err(),
-                error
-            );
+            assert_eq!(reserves(reserve, 1_000).quote_sell(Alpha::new(10), 0, Pricing::new(0)).err(), error);
         }
     }
 
     #[test]
     fn the_price_must_be_strictly_better_than_the_limit() {
-        let buy = |limit| even().quote_buy(Tao::whole(1), limit, Pricing::before_608(0)).err();
+        let buy = |limit| even().quote_buy(Tao::whole(1), limit, Pricing::new(0)).err();
         assert_eq!(buy(RAO_PER_TAO + 1), None);
         assert_eq!(buy(RAO_PER_TAO), Some(PoolError::PriceLimitExceeded));
 
-        let sell = |limit| even().quote_sell(Alpha::whole(1), limit, Pricing::before_608(0)).err();
+        let sell = |limit| even().quote_sell(Alpha::whole(1), limit, Pricing::new(0)).err();
         assert_eq!(sell(RAO_PER_TAO - 1), None);
         assert_eq!(sell(RAO_PER_TAO), Some(PoolError::PriceLimitExceeded));
     }
@@ -677,26 +667,20 @@ mod tests {
     fn the_default_limits_stop_trades_where_one_reserve_is_a_million_times_the_other() {
         for (times, error) in [(999_999, None), (1_000_000, Some(PoolError::PriceLimitExceeded))] {
             let dear = Pool::new(Tao::whole(times), Alpha::whole(1));
-            assert_eq!(dear.quote_buy(Tao::whole(1), DEFAULT_BUY_LIMIT, Pricing::before_608(0)).err(), error);
+            assert_eq!(dear.quote_buy(Tao::whole(1), DEFAULT_BUY_LIMIT, Pricing::new(0)).err(), error);
 
             let cheap = Pool::new(Tao::whole(1), Alpha::whole(times));
-            assert_eq!(
-                cheap.quote_sell(Alpha::whole(1), DEFAULT_SELL_LIMIT, Pricing::before_608(0)).err(),
-                error
-            );
+            assert_eq!(cheap.quote_sell(Alpha::whole(1), DEFAULT_SELL_LIMIT, Pricing::new(0)).err(), error);
         }
     }
 
     #[test]
     fn a_trade_of_nothing_may_pay_nothing() {
-        assert_eq!(
-            even().quote_buy(Tao::ZERO, DEFAULT_BUY_LIMIT, Pricing::before_608(FEE)),
-            Ok(Buy::default())
-        );
+        assert_eq!(even().quote_buy(Tao::ZERO, DEFAULT_BUY_LIMIT, Pricing::new(FEE)), Ok(Buy::default()));
     }
 
     #[test]
-    fn a_trade_may_pay_out_the_whole_reserve() {
+    fn before_runtime_608_a_trade_may_pay_out_the_whole_reserve() {
         // Doubling the alpha leaves 2^-99 of the TAO, which is rounded to nothing.
         let sale = uneven(1).quote_sell(Alpha::whole(1_000), 0, Pricing::before_608(0));
         assert_eq!(sale.map(|sale| sale.paid_out), Ok(Tao::whole(1_000)));
@@ -706,51 +690,39 @@ mod tests {
     fn the_largest_trade_reaches_the_limit_and_includes_the_fee() {
         // Doubling a reserve changes the price by a factor of 4. A fee of 13,107 is a fifth of the payment.
         for (fee, whole) in [(0, 1_000), (13_107, 1_250)] {
-            assert_eq!(even().max_buy(4 * RAO_PER_TAO, Pricing::before_608(fee)), Ok(Tao::whole(whole)));
-            assert_eq!(even().max_sell(RAO_PER_TAO / 4, Pricing::before_608(fee)), Ok(Alpha::whole(whole)));
+            assert_eq!(even().max_buy(4 * RAO_PER_TAO, Pricing::new(fee)), Ok(Tao::whole(whole)));
+            assert_eq!(even().max_sell(RAO_PER_TAO / 4, Pricing::new(fee)), Ok(Alpha::whole(whole)));
         }
     }
 
     #[test]
     fn without_a_limit_the_largest_trade_is_1_000_times_the_reserve() {
         for (reserve, largest) in [(1_000_000, 1_000_000_000), (1 << 63, u64::MAX)] {
-            assert_eq!(
-                reserves(reserve, reserve).max_buy(u64::MAX, Pricing::before_608(0)),
-                Ok(Tao::new(largest))
-            );
-            assert_eq!(
-                reserves(reserve, reserve).max_sell(0, Pricing::before_608(0)),
-                Ok(Alpha::new(largest))
-            );
+            assert_eq!(reserves(reserve, reserve).max_buy(u64::MAX, Pricing::new(0)), Ok(Tao::new(largest)));
+            assert_eq!(reserves(reserve, reserve).max_sell(0, Pricing::new(0)), Ok(Alpha::new(largest)));
         }
     }
 
     #[test]
     fn without_a_market_a_limit_allows_everything_or_nothing() {
         let root = Pool::stable(Tao::ZERO, Alpha::ZERO);
-        assert_eq!(root.max_buy(RAO_PER_TAO, Pricing::before_608(FEE)), Ok(Tao::MAX));
-        assert_eq!(root.max_buy(RAO_PER_TAO - 1, Pricing::before_608(FEE)), Ok(Tao::ZERO));
-        assert_eq!(root.max_sell(RAO_PER_TAO, Pricing::before_608(FEE)), Ok(Alpha::MAX));
-        assert_eq!(root.max_sell(RAO_PER_TAO + 1, Pricing::before_608(FEE)), Ok(Alpha::ZERO));
+        assert_eq!(root.max_buy(RAO_PER_TAO, Pricing::new(FEE)), Ok(Tao::MAX));
+        assert_eq!(root.max_buy(RAO_PER_TAO - 1, Pricing::new(FEE)), Ok(Tao::ZERO));
+        assert_eq!(root.max_sell(RAO_PER_TAO, Pricing::new(FEE)), Ok(Alpha::MAX));
+        assert_eq!(root.max_sell(RAO_PER_TAO + 1, Pricing::new(FEE)), Ok(Alpha::ZERO));
     }
 
     #[test]
     fn a_move_to_or_from_root_is_limited_like_a_single_trade() {
         let root = Pool::stable(Tao::ZERO, Alpha::ZERO);
-        assert_eq!(
-            max_move(&root, &even(), RAO_PER_TAO / 4, Pricing::before_608(0)),
-            Ok(Alpha::whole(1_000))
-        );
-        assert_eq!(
-            max_move(&even(), &root, RAO_PER_TAO / 4, Pricing::before_608(0)),
-            Ok(Alpha::whole(1_000))
-        );
+        assert_eq!(max_move(&root, &even(), RAO_PER_TAO / 4, Pricing::new(0)), Ok(Alpha::whole(1_000)));
+        assert_eq!(max_move(&even(), &root, RAO_PER_TAO / 4, Pricing::new(0)), Ok(Alpha::whole(1_000)));
     }
 
     #[test]
     fn a_move_between_pools_needs_a_limit_of_at_most_the_ratio_of_their_prices() {
         // The origin's price is 1/4. For these reserves, the formula is `500 / limit - 500`.
-        let largest = |limit| max_move(&uneven(80), &even(), limit, Pricing::before_608(0));
+        let largest = |limit| max_move(&uneven(80), &even(), limit, Pricing::new(0));
         assert_eq!(largest(0), Ok(Alpha::MAX));
         assert_eq!(largest(RAO_PER_TAO / 4), Ok(Alpha::whole(1_500)));
         assert_eq!(largest(RAO_PER_TAO / 4 + 1), Ok(Alpha::ZERO));
@@ -759,12 +731,8 @@ mod tests {
     #[test]
     fn nothing_moves_between_pools_if_a_reserve_is_empty() {
         for empty in [reserves(0, 1_000), reserves(1_000, 0)] {
-            assert_eq!(
-                max_move(&empty, &even(), 0, Pricing::before_608(0)),
-                Ok(Alpha::ZERO),
-                "from {empty:?}"
-            );
-            assert_eq!(max_move(&even(), &empty, 0, Pricing::before_608(0)), Ok(Alpha::ZERO), "to {empty:?}");
+            assert_eq!(max_move(&empty, &even(), 0, Pricing::new(0)), Ok(Alpha::ZERO), "from {empty:?}");
+            assert_eq!(max_move(&even(), &empty, 0, Pricing::new(0)), Ok(Alpha::ZERO), "to {empty:?}");
         }
     }
 

@@ -67,8 +67,7 @@ impl World {
             sudo: account(b's', 0, 0),
             authorities: vec![account(b'a', 0, 0)],
             accounts: (0..ROOT_STAKERS).map(|index| (root_staker(index), Tao::whole(10))).collect(),
-        })
-        .with_revision(Revision::LATEST);
+        });
         let texts = |values: &[(&str, i128)]| {
             values.iter().map(|(name, value)| ((*name).to_owned(), ParamText::from(value))).collect()
         };

@@ -16,12 +16,12 @@ pub(crate) mod limits;
 mod locking;
 mod nesting;
 pub(crate) mod neuron;
+mod newer_than_425;
 mod owner;
 mod pinned;
 pub(crate) mod properties;
 mod restricted;
 mod revised;
-mod runtime_495;
 pub(crate) mod single_calls;
 mod stake;
 mod stake_moves;
@@ -45,7 +45,7 @@ pub(crate) use crate::{
     step::step,
     testing::{
         Row, account, block, body, call, chain, check_errors, check_errors_under_all_revisions, dev_genesis,
-        dev_genesis_with, dev_state, key, prefix, signed,
+        dev_state, key, prefix, signed,
     },
     violations,
 };

@@ -508,11 +508,10 @@ mod tests {
             authorities: vec![account("//Bob")],
             accounts: vec![(account("//Alice"), Tao::whole(1))],
         })
-        .with_revision(Revision::LATEST)
     }
 
     fn localnet() -> Genesis {
-        Genesis::localnet("local".to_owned(), 2).with_revision(Revision::LATEST)
+        Genesis::localnet("local".to_owned(), 2)
     }
 
     /// The dev genesis, with a default history for the neuron `uid`.
@@ -537,10 +536,10 @@ mod tests {
     fn every_option_changes_the_genesis_hash() {
         let hashes = [
             dev_genesis(),
-            dev_genesis_with(DevOptions { id: "other".to_owned(), ..DevOptions::default() }),
-            dev_genesis_with(DevOptions { authorities: 1, ..DevOptions::default() }),
-            dev_genesis_with(DevOptions { tempo: 21, ..DevOptions::default() }),
-            dev_genesis_with(DevOptions { timestamp_ms: 1, ..DevOptions::default() }),
+            Genesis::dev(DevOptions { id: "other".to_owned(), ..DevOptions::default() }),
+            Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }),
+            Genesis::dev(DevOptions { tempo: 21, ..DevOptions::default() }),
+            Genesis::dev(DevOptions { timestamp_ms: 1, ..DevOptions::default() }),
             mainnet(),
             localnet(),
             Genesis { root_owner: None, ..localnet() },
@@ -577,7 +576,7 @@ mod tests {
 
     #[test]
     fn authorities_beyond_the_dev_accounts_have_keys_too() {
-        let genesis = dev_genesis_with(DevOptions { authorities: 6, ..DevOptions::default() });
+        let genesis = Genesis::dev(DevOptions { authorities: 6, ..DevOptions::default() });
         let accounts: Vec<_> = genesis.authorities.iter().map(|authority| authority.account).collect();
         let uris = ["//Bob", "//Charlie", "//Dave", "//Eve", "//authority//4", "//authority//5"];
         assert_eq!(accounts, uris.map(account));

@@ -69,10 +69,6 @@ impl Genesis {
             accounts: accounts(),
             subnets: vec![first_subnet()],
             chain_id: Some(LOCALNET_CHAIN_ID),
-            runtime: None,
-            revision: None,
-            source: ForkSource::default(),
-            fork: None,
             ..Genesis::dev(DevOptions { id, authorities, ..DevOptions::default() })
         };
 
@@ -160,7 +156,7 @@ mod tests {
     };
 
     fn started(slot_ms: u64) -> MemoryChain {
-        let genesis = Genesis::localnet_image("local".into(), 1, slot_ms).with_revision(Revision::LATEST);
+        let genesis = Genesis::localnet_image("local".into(), 1, slot_ms);
         let mut chain = MemoryChain::new(&genesis).expect("valid");
         chain.produce(Vec::new());
         assert_eq!(violations(&chain.state), []);

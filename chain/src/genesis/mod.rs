@@ -9,9 +9,9 @@
 //!    subnets. [`Genesis::localnet`] equals the container image `subtensor-localnet`.
 //! 6. A network can continue from the state of another network. The genesis then contains the old network's last height
 //!    and the [`history`] of each subnet. These fields affect the genesis hash only if they are present.
-//! 7. A *revision* is a version of the chain's rules. The presets name no revision and no runtime, so that their
-//!    hashes still match stored chains. The code that starts a new network chooses both, by default the newest, and
-//!    calls [`Genesis::for_new_network`].
+//! 7. A *revision* is a version of the chain's rules. The presets have the newest revision and runtime. A genesis
+//!    that names neither has the first of each, as stored chains do. The code that starts a new network calls
+//!    [`Genesis::for_new_network`].
 //!
 //! This file has the format. `Genesis::from_toml` parses a file, and `Genesis::build` (`build.rs`) checks the values
 //! and makes the state of block 0.
@@ -401,7 +401,7 @@ impl Genesis {
         self
     }
 
-    /// The same network under the revision that new networks get. The presets have the first one.
+    /// The same network under the revision that new networks get.
     #[must_use]
     pub fn with_newest_revision(self) -> Genesis {
         self.with_revision(Revision::LATEST)

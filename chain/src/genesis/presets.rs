@@ -3,6 +3,9 @@
 //! Every value of a preset, and the order of every list, is part of the genesis hash. A chain that was stored under the
 //! old values would not match a changed preset. Parameters are given as their raw integers, so amounts are in RAO.
 //!
+//! A preset has the newest runtime and revision, so its hash changes with each new one. Code that must recognize a
+//! stored chain names both, with `Genesis::with_runtime` and `Genesis::with_revision`.
+//!
 //! `Genesis::localnet_image` and `Genesis::continuing` start from `Genesis::dev`, and inherit what they do not replace.
 
 use super::{
@@ -14,6 +17,7 @@ use crate::{
     crypto::{AccountId, Keypair, Sr25519Keypair},
     keys::DEV_ACCOUNTS,
     ledger::params::Limits,
+    params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
@@ -92,7 +96,7 @@ pub struct MainnetOptions {
 }
 
 impl Genesis {
-    /// A development network with a working subnet.
+    /// A development network with a working subnet, under the newest rules.
     pub fn dev(options: DevOptions) -> Genesis {
         let authority =
             |index| GenesisAuthority { account: dev_account(&DevOptions::authority_uri(index)), power: 1 };
@@ -136,14 +140,14 @@ impl Genesis {
             subnets: vec![dev_subnet()],
             root_owner: None,
             chain_id: None,
-            runtime: None,
-            revision: None,
+            runtime: Some(Runtime::LATEST),
+            revision: Some(Revision::LATEST),
             source: ForkSource::default(),
             fork: None,
         }
     }
 
-    /// A network with mainnet's timing and defaults, and without subnets.
+    /// A network with mainnet's timing and defaults, and without subnets, under the newest rules.
     pub fn mainnet(options: MainnetOptions) -> Genesis {
         let authority = |account| GenesisAuthority { account, power: 1 };
         let account = |(account, balance)| GenesisAccount { account, balance };
@@ -165,8 +169,8 @@ impl Genesis {
             accounts: options.accounts.into_iter().map(account).collect(),
             root_owner: None,
             chain_id: None,
-            runtime: None,
-            revision: None,
+            runtime: Some(Runtime::LATEST),
+            revision: Some(Revision::LATEST),
             source: ForkSource::default(),
             fork: None,
         }

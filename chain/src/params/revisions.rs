@@ -232,7 +232,7 @@ mod tests {
         ledger::params::is_corrected,
         memory::MemoryChain,
         state::Overlay,
-        testing::{call, chain_of},
+        testing::{call, chain_of_revision},
     };
 
     #[test]
@@ -274,7 +274,7 @@ mod tests {
 
     #[test]
     fn the_first_revision_knows_only_the_parameters_of_its_release() {
-        let base = chain_of(Revision::FIRST).state;
+        let base = chain_of_revision(Revision::FIRST).state;
         let of_subnets = [1..=54, 57..=57, 60..=63, 65..=69];
         let of_network = [1..=42, 50..=54, 60..=66, 70..=75, 80..=84, 90..=90, 100..=105];
         for (netuid, start, known) in [(Some(1), 0, &of_subnets[..]), (None, 1_000, &of_network)] {

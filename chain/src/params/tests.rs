@@ -9,7 +9,7 @@ use crate::{
     memory::MemoryChain,
     query,
     state::{Overlay, tree::Tree},
-    testing::{account, call, dev_genesis, dev_state, newest_chain, newest_genesis},
+    testing::{account, call, chain, dev_genesis, dev_state},
     violations,
 };
 use std::{collections::BTreeSet, fmt::Write as _};
@@ -264,7 +264,7 @@ fn unusual(param: &Param) -> i128 {
 
 #[test]
 fn an_added_parameter_is_stored_only_while_it_differs_from_its_default() {
-    let base = newest_chain().state;
+    let base = chain().state;
     // A switch of the consensus also changes the permits.
     for param in Param::added().filter(is_set_alone).filter(|param| param.id != ParamId::epoch_consensus) {
         let (mut state, netuid) = (Overlay::new(&base), (param.scope != Scope::Network).then_some(1));
@@ -285,7 +285,7 @@ fn an_added_parameter_is_stored_only_while_it_differs_from_its_default() {
 fn a_genesis_sets_added_parameters_where_they_belong() {
     for param in Param::added().filter(is_set_alone) {
         let text = (param.name.to_owned(), ParamText::from(unusual(param)));
-        let [mut of_network, mut of_subnet] = [(); 2].map(|()| newest_genesis());
+        let [mut of_network, mut of_subnet] = [(); 2].map(|()| dev_genesis());
         of_network.params.extend([text.clone()]);
         of_subnet.subnets[0].params.extend([text]);
         let (right, wrong, netuid) = match param.scope {

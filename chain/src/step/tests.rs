@@ -23,7 +23,7 @@ use crate::{
     query,
     state::{MemoryState, Overlay, StateRead},
     step::step,
-    testing::{account, any_revision, block, call, chain, dev_genesis, dev_genesis_with, dev_state, signed},
+    testing::{account, any_revision, block, call, chain, dev_genesis, dev_state, signed},
     violations,
 };
 use proptest::prelude::*;
@@ -309,7 +309,7 @@ fn a_cap_that_is_too_low_starves_the_highest_subnets() {
     // epoch. With a cap of three, all seven do.
     let tempo = 3;
     for (cap, served) in [("2", 6), ("3", 7)] {
-        let mut genesis = dev_genesis_with(DevOptions { tempo, ..DevOptions::default() });
+        let mut genesis = Genesis::dev(DevOptions { tempo, ..DevOptions::default() });
         genesis.params.insert("max_epochs_per_block".to_owned(), ParamText::from(cap));
         let first = genesis.subnets[0].clone();
         genesis.subnets.extend((2..8).map(|netuid| GenesisSubnet { netuid, ..first.clone() }));
@@ -538,7 +538,7 @@ proptest! {
         half_lives in prop::collection::vec(prop_oneof![1u32..4, 1u32..=36_100], 2..8),
         revision in any_revision(),
     ) {
-        let mut genesis = dev_genesis().with_revision(revision);
+        let mut genesis = crate::testing::under(revision, dev_genesis());
         let first = genesis.subnets.remove(0);
         for (netuid, half_life) in (1..).zip(half_lives) {
             let mut subnet = GenesisSubnet { netuid, ..first.clone() };

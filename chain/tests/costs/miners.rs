@@ -14,9 +14,7 @@ use taonet_subnets::{amount::Alpha, null::MAX_NULL_UIDS, registration::work::Cha
 /// All 2,500 slots of subnet 1 are taken, and the leader has weighted them all. `//Two` has collateral with 31 hotkeys.
 /// Subnet 2 is full under Yuma.
 pub(crate) fn crowded() -> MemoryState {
-    let mut genesis = Genesis::dev(DevOptions { tempo: 100, ..DevOptions::default() })
-        .with_runtime(Runtime::LATEST)
-        .with_revision(Revision::LATEST);
+    let mut genesis = Genesis::dev(DevOptions { tempo: 100, ..DevOptions::default() });
     let (hotkey, coldkey) = (|uid| stranger(b'm', uid), |uid| stranger(b'c', uid));
     let miner =
         |uid| GenesisNeuron { hotkey: hotkey(uid), coldkey: coldkey(uid), permit: false, history: None };

@@ -160,7 +160,7 @@ fn nominate(state: &mut MemoryState) {
 }
 
 fn genesis() -> Genesis {
-    let mut genesis = Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST);
+    let mut genesis = Genesis::dev(DevOptions::default());
     genesis.params.insert("all_precompiles".to_owned(), true.into());
     let values = [
         ("pending_childkey_cooldown", 0),

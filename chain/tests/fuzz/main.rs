@@ -81,7 +81,7 @@ fn transactions(genesis: Hash) -> Vec<Transaction> {
 
 /// The dev genesis under the newest revision.
 fn dev_genesis() -> Genesis {
-    Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST)
+    Genesis::dev(DevOptions::default())
 }
 
 /// The chain of a genesis under each runtime and each revision, for a case to draw from.
@@ -314,8 +314,9 @@ const WORDS: [&str; 12] =
 #[test]
 fn an_accepted_genesis_makes_a_valid_chain() {
     let small = Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() });
-    let good =
-        Vec::from_iter(Revision::all().map(|revision| small.clone().with_revision(revision).to_toml()));
+    let good = Vec::from_iter(Revision::all().map(|revision| {
+        small.clone().with_runtime(RuntimeName::Latest.under(revision)).with_revision(revision).to_toml()
+    }));
     let mut read = 0u64;
     fuzz(150, |random| {
         let text = damaged_text(random, &good, &WORDS);

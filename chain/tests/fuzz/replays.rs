@@ -77,7 +77,7 @@ fn movements_explain_the_balances_after_sales_refunds_guards_and_failures() {
 
 #[test]
 fn a_network_of_the_first_version_has_its_precompiles_until_governance_allows_all() {
-    let mut first = genesis().with_revision(Revision::FIRST);
+    let mut first = genesis().with_runtime(Runtime::FIRST).with_revision(Revision::FIRST);
     first.params.remove("all_precompiles");
     let mut chain = MemoryChain::new(&first).expect("it builds");
     let at = |number| Address(*word(number).last_chunk().expect("20 bytes"));

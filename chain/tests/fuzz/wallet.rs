@@ -26,7 +26,7 @@ pub(crate) fn bytes(text: &str) -> Vec<u8> {
 }
 
 pub(crate) fn genesis() -> Genesis {
-    let mut genesis = Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST);
+    let mut genesis = Genesis::dev(DevOptions::default());
     genesis.params.insert("all_precompiles".to_owned(), true.into());
     genesis.accounts.push(GenesisAccount { account: me().account(), balance: Tao::whole(100_000) });
     genesis

@@ -34,7 +34,7 @@ impl Mempool {
 }
 
 fn ledger() -> (Genesis, MemoryState) {
-    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let genesis = Genesis::dev(DevOptions::default());
     let mut state = MemoryState::default();
     state.apply(&genesis.build().expect("a preset").1);
     (genesis, state)
@@ -454,7 +454,7 @@ fn the_balance_must_cover_all_waiting_tips() {
 
 #[test]
 fn transactions_that_cannot_be_paid_any_more_take_no_room_in_a_block() {
-    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let mut genesis = Genesis::dev(DevOptions::default());
     // Room for three transfers.
     genesis.limits.block_cost = 300;
     let chain = MemoryChain::new(&genesis).expect("a preset");

@@ -53,16 +53,14 @@ struct TestReplica {
 impl TestReplica {
     /// Creates a network of `count` authorities. The replica is authority `me`, or an observer if `me == count`.
     fn new(count: u16, me: usize) -> TestReplica {
-        let genesis =
-            Genesis::dev(DevOptions { authorities: count, ..DevOptions::default() }).with_newest_revision();
+        let genesis = Genesis::dev(DevOptions { authorities: count, ..DevOptions::default() });
         let (head, changes) = genesis.build().expect("a preset");
         TestReplica::with(count, me, MemoryStore::new(head, &changes, 100), None)
     }
 
     /// Like `new`, but with the given store, and optionally with a block that the operator trusts.
     fn with(count: u16, me: usize, store: MemoryStore, trust: Option<(u64, Hash)>) -> TestReplica {
-        let genesis =
-            Genesis::dev(DevOptions { authorities: count, ..DevOptions::default() }).with_newest_revision();
+        let genesis = Genesis::dev(DevOptions { authorities: count, ..DevOptions::default() });
         let network = Network { genesis: genesis.hash(), branch: 0 };
         let uri = |index: u16| DevOptions::authority_uri(index);
         let keys: Vec<_> =
@@ -259,10 +257,7 @@ struct Chain {
 impl Chain {
     /// A development network at block 0 that keeps `history` blocks.
     fn new(authorities: u16, history: u64) -> Chain {
-        Chain::of(
-            Genesis::dev(DevOptions { authorities, ..DevOptions::default() }).with_newest_revision(),
-            history,
-        )
+        Chain::of(Genesis::dev(DevOptions { authorities, ..DevOptions::default() }), history)
     }
 
     /// A chain with one authority and no subnets, so that blocks are very cheap to build.
@@ -274,8 +269,7 @@ impl Chain {
                 sudo: account,
                 authorities: vec![account],
                 accounts: Vec::new(),
-            })
-            .with_newest_revision(),
+            }),
             history,
         )
     }

@@ -208,7 +208,7 @@ fn a_seed_has_one_digest() {
 
 /// A valid genesis state, and a broken copy from which one funded account was deleted.
 fn ledgers() -> (MemoryState, MemoryState) {
-    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let genesis = Genesis::dev(DevOptions::default());
     let (_, changes) = genesis.build().expect("a preset");
     let mut sound = MemoryState::default();
     sound.apply(&changes);
@@ -364,8 +364,7 @@ const BYZANTINE: usize = 3;
 
 /// Four elected authorities with 10,000 to 13,000 TAO. All are connected, and none forwards messages.
 fn elected_world(seed: u64) -> Result<World, Violation> {
-    let mut genesis = Genesis::dev(DevOptions { consensus: ConsensusMode::Stake, ..DevOptions::default() })
-        .with_newest_revision();
+    let mut genesis = Genesis::dev(DevOptions { consensus: ConsensusMode::Stake, ..DevOptions::default() });
     genesis.limits.jail_burn = BURN;
     let params = [
         ("era_length", ERA),

@@ -17,5 +17,5 @@ use taonet_netsim::Options;
 /// Authorities of equal power on a fast network, under the newest revision.
 fn calm(authorities: u16) -> Options {
     let options = Options::calm(authorities);
-    Options { genesis: options.genesis.with_newest_revision(), ..options }
+    Options { genesis: options.genesis, ..options }
 }

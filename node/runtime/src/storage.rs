@@ -383,8 +383,7 @@ mod tests {
 
     /// Calls `test` with the state of a development network after some blocks. The call in the last block fails.
     fn with_state(test: impl Fn(&BlockState<'_>)) {
-        let mut chain =
-            MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision()).expect("a genesis");
+        let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("a genesis");
         for _ in 0..45 {
             chain.produce(Vec::new());
         }
@@ -480,7 +479,7 @@ mod tests {
     #[test]
     fn shares_are_served_only_under_425() {
         for (runtime, is_served) in [(Runtime::FIRST, true), (Runtime::LATEST, false)] {
-            let genesis = Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(runtime);
+            let genesis = Genesis::dev(DevOptions::default()).with_runtime(runtime);
             let chain = MemoryChain::new(&genesis).expect("a genesis");
             let at = &BlockState {
                 state: &chain.state,

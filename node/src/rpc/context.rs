@@ -469,7 +469,7 @@ pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateRea
     use crate::store::{self, RocksStore};
     use taonet_chain::DevOptions;
     let folder = tempfile::tempdir().expect("a folder");
-    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let genesis = Genesis::dev(DevOptions::default());
     let store =
         RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
     let context = Context {

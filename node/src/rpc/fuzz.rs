@@ -45,7 +45,7 @@ const LONGEST: usize = 1_000;
 /// Starts the only node of a network. `is_dev` makes it a development network.
 async fn node(dir: &Path, is_dev: bool) -> Handle {
     let options = DevOptions { id: "fuzzed".into(), authorities: 1, ..DevOptions::default() };
-    let genesis = Genesis { dev: is_dev, ..Genesis::dev(options).with_newest_revision() };
+    let genesis = Genesis { dev: is_dev, ..Genesis::dev(options) };
     let mut settings = Settings::default();
     settings.p2p.listen = vec!["127.0.0.1:0".into()];
     settings.rpc.address = ([127, 0, 0, 1], 0).into();

@@ -14,7 +14,6 @@ const NETWORK: &str = "light-client";
 
 fn genesis() -> Genesis {
     Genesis::dev(DevOptions { id: NETWORK.into(), authorities: 1, ..DevOptions::default() })
-        .with_newest_revision()
 }
 
 /// Changes the authority set by giving the only authority a new voting power.

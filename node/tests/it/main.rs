@@ -49,8 +49,7 @@ impl Fixture {
 }
 
 fn write_genesis(folder: &Path, network: &str) {
-    let genesis = Genesis::dev(DevOptions { id: network.into(), authorities: 1, ..DevOptions::default() })
-        .with_newest_revision();
+    let genesis = Genesis::dev(DevOptions { id: network.into(), authorities: 1, ..DevOptions::default() });
     std::fs::write(folder.join("genesis.toml"), genesis.to_toml()).expect("a genesis file");
 }
 

@@ -15,8 +15,7 @@ const TOKEN: &str = "0123456789abcdef";
 /// Starts a network with a single node. `network` is the id of the network. Tests tell two nodes apart by giving them
 /// different networks. If `locked` is set, the node requires TLS and a token.
 async fn node(dir: &Path, network: &str, locked: bool) -> Handle {
-    let genesis = Genesis::dev(DevOptions { id: network.into(), authorities: 1, ..DevOptions::default() })
-        .with_newest_revision();
+    let genesis = Genesis::dev(DevOptions { id: network.into(), authorities: 1, ..DevOptions::default() });
     let mut settings = Settings::default();
     settings.p2p.listen = vec!["127.0.0.1:0".into()];
     settings.rpc.address = ([127, 0, 0, 1], 0).into();

@@ -223,8 +223,7 @@ async fn reach(node: &Handle, height: u64) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_node_votes_at_once_although_the_others_are_ahead() {
-    let genesis = Genesis::dev(DevOptions { id: "late".into(), authorities: 4, ..DevOptions::default() })
-        .with_newest_revision();
+    let genesis = Genesis::dev(DevOptions { id: "late".into(), authorities: 4, ..DevOptions::default() });
     let (mut folders, mut nodes, mut addresses) = (Vec::new(), Vec::new(), Vec::new());
     for index in 0..3 {
         let folder = folder(&genesis, index, addresses.clone());

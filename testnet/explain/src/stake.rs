@@ -420,9 +420,7 @@ mod tests {
 
     #[test]
     fn only_own_purchases_in_the_current_subnet_count_as_paid() {
-        let state = MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())
-            .expect("the preset builds")
-            .state;
+        let state = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds").state;
         let me = AccountId([1; 32]);
         let old = AccountId([2; 32]);
         let netuid = 1;

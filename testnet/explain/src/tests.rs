@@ -41,13 +41,13 @@ impl Seen {
 }
 
 fn dev_chain() -> MemoryChain {
-    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(Runtime::LATEST);
+    let genesis = Genesis::dev(DevOptions::default());
     MemoryChain::new(&genesis).expect("the preset builds")
 }
 
 /// Only this runtime claims root dividends automatically, keeps them out of all stakes, and leaves alpha unpaid.
 fn genesis_of_425() -> Genesis {
-    Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(Runtime::FIRST)
+    Genesis::dev(DevOptions::default()).with_runtime(Runtime::FIRST)
 }
 
 fn chain_of_425() -> MemoryChain {

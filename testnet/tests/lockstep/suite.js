@@ -30,11 +30,16 @@ const PLANTS = [
   { what: "a stake", override: "Swap.FeeRate[2]=34", item: "storage TotalHotkeyAlpha" },
   { what: "a verdict", override: "NetworkRegistrationAllowed[2]=false", item: "result of burned_register" },
 ];
+const ONLY_SETUP = ["--subjects", "transfers", "--blocks", "0"];
 
 const VECTORS = join(import.meta.dirname, "../../../vectors/lockstep");
 const RECORDED_SEEDS = [1, 2, 3];
-// The vectors have no events and no runtime APIs.
-const RECORDED_OPTIONS = ["--blocks", "36", "--calls", "4", "--items", "^(storage|result) "];
+// The vectors have no events and no runtime APIs. Full lists would make them too large.
+const RECORDED_OPTIONS = [
+  ...["--blocks", "36", "--calls", "4"],
+  ...["--subjects", Object.keys(SUBJECTS).join()],
+  ...["--items", "^(storage|result) "],
+];
 
 /** @param {string} range such as `0..20`, which ends before 20, or one number */
 function seedsOf(range) {
@@ -84,7 +89,7 @@ async function onAllCores(jobs, work) {
 /** @param {Runner} run */
 async function checkPlants(run) {
   await onAllCores(PLANTS, async ({ what, override, item }) => {
-    const { items } = await run("--blocks", "0", "--override", override);
+    const { items } = await run(...ONLY_SETUP, "--override", override);
     if (!items.some((one) => one.item === item && one.different)) {
       throw new Error(`a planted difference in ${what} went unnoticed: ${item} is equal with ${override}`);
     }
@@ -102,7 +107,7 @@ async function compare(seeds, run) {
     const summary = await run(String(seed));
     const verdict = summary.differing ? `${summary.differing} ITEMS DIFFER` : "equal";
     console.error(
-      `lockstep: seed ${seed} (${summary.settings}): ${verdict}; ${++done} of ${seeds.length} done`,
+      `lockstep: seed ${seed} (${summary.settings}): ${verdict} in ${summary.calls} calls and ${summary.epochs} epochs; ${++done} of ${seeds.length} done`,
     );
     if (summary.differing) console.log(`Seed ${seed}:\n\n${asText(summary)}\n`);
     return summary;

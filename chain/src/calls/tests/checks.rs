@@ -6,7 +6,10 @@ use crate::{
     call::{AxonInfo, PrometheusInfo, ProxyType},
     ethereum::Address,
     extrinsic::SPEC_VERSION,
-    params::{revisions::Revision, runtimes::Runtime},
+    params::{
+        revisions::{Revision, RuntimeName},
+        runtimes::Runtime,
+    },
     query,
     testing::{change, extrinsic},
 };
@@ -55,40 +58,40 @@ fn result(chain: &MemoryChain, signer: &str, tried: &Call) -> &'static str {
     call(&mut Overlay::new(&chain.state), 2, signer, tried).map_or_else(CallError::name, |_| "ok")
 }
 
-/// Runtimes | settings before | signer | setting | result under revision 1 | result now.
+/// Runtimes | settings before | signer | setting | result under revision 1, which lacks runtime 608 | result now.
 const SETTERS: &str = "
-    425 495 | | owner | max_allowed_uids=63 | InvalidValue | MaxAllowedUidsLessThanMinAllowedUids
-    425 495 | | owner | max_allowed_uids=0 | ValueNotInBounds | MaxAllowedUidsLessThanMinAllowedUids
-    425 495 | | owner | max_allowed_uids=64 | ok | ok
-    425 495 | min_allowed_uids=2 | owner | max_allowed_uids=7 | InvalidValue | MaxAllowedUIdsLessThanCurrentUIds
-    425 495 | min_allowed_uids=2 | owner | max_allowed_uids=8 | ok | ok
-    425 495 | | sudo | max_allowed_uids=256 | ok | ok
-    425 495 | | sudo | max_allowed_uids=257 | ValueNotInBounds | MaxAllowedUidsGreaterThanDefaultMaxAllowedUids
-    495 | epoch_consensus=1 mechanism_count=2 | owner | max_allowed_uids=2500 | ok | ok
+    425 495 608 | | owner | max_allowed_uids=63 | InvalidValue | MaxAllowedUidsLessThanMinAllowedUids
+    425 495 608 | | owner | max_allowed_uids=0 | ValueNotInBounds | MaxAllowedUidsLessThanMinAllowedUids
+    425 495 608 | | owner | max_allowed_uids=64 | ok | ok
+    425 495 608 | min_allowed_uids=2 | owner | max_allowed_uids=7 | InvalidValue | MaxAllowedUIdsLessThanCurrentUIds
+    425 495 608 | min_allowed_uids=2 | owner | max_allowed_uids=8 | ok | ok
+    425 495 608 | | sudo | max_allowed_uids=256 | ok | ok
+    425 495 608 | | sudo | max_allowed_uids=257 | ValueNotInBounds | MaxAllowedUidsGreaterThanDefaultMaxAllowedUids
+    495 608 | epoch_consensus=1 mechanism_count=2 | owner | max_allowed_uids=2500 | ok | ok
     425 | max_allowed_uids=128 mechanism_count=2 | owner | max_allowed_uids=129 | InvalidValue | TooManyUIDsPerMechanism
-    425 495 | max_allowed_uids=128 | owner | mechanism_count=2 | ok | ok
-    425 495 | | owner | mechanism_count=2 | InvalidValue | TooManyUIDsPerMechanism
-    425 495 | | owner | mechanism_count=3 | InvalidValue | InvalidValue
-    425 495 | | owner | mechanism_count=0 | InvalidValue | InvalidValue
-    425 495 | | sudo | min_allowed_uids=256 | InvalidValue | MinAllowedUidsGreaterThanMaxAllowedUids
-    425 495 | | sudo | min_allowed_uids=8 | InvalidValue | MinAllowedUidsGreaterThanCurrentUids
-    425 495 | | sudo | min_allowed_uids=7 | ok | ok
-    425 495 | | sudo | max_allowed_validators=257 | ValueNotInBounds | MaxValidatorsLargerThanMaxUIds
-    425 495 | | sudo | max_allowed_validators=256 | ok | ok
-    425 495 | max_allowed_uids=64 | sudo | max_allowed_validators=65 | InvalidValue | MaxValidatorsLargerThanMaxUIds
-    495 | epoch_consensus=1 | sudo | max_allowed_validators=2 | ok | InvalidValue
-    495 | epoch_consensus=1 | sudo | max_allowed_validators=1 | ok | ok
-    425 495 | | owner | bonds_moving_average=975001 | ValueNotInBounds | BondsMovingAverageMaxReached
-    425 495 | | owner | bonds_moving_average=975000 | ok | ok
-    425 495 | | sudo | bonds_moving_average=975001 | ok | ok
-    425 495 | | owner | alpha_sigmoid_steepness=-1 | ValueNotInBounds | NegativeSigmoidSteepness
-    425 495 | | owner | alpha_sigmoid_steepness=0 | ok | ok
-    425 495 | | sudo | alpha_sigmoid_steepness=-1 | ok | ok
-    425 495 | | owner | alpha_low=2000 | InvalidValue | LiquidAlphaDisabled
-    425 495 | | owner | alpha_high=60000 | InvalidValue | LiquidAlphaDisabled
-    425 495 | liquid_alpha_enabled=1 | owner | alpha_high=2000 | InvalidValue | AlphaLowOutOfRange
-    425 495 | liquid_alpha_enabled=1 | owner | alpha_low=60000 | InvalidValue | AlphaLowOutOfRange
-    425 495 | liquid_alpha_enabled=1 | owner | alpha_high=1637 | ValueNotInBounds | AlphaHighTooLow
+    425 495 608 | max_allowed_uids=128 | owner | mechanism_count=2 | ok | ok
+    425 495 608 | | owner | mechanism_count=2 | InvalidValue | TooManyUIDsPerMechanism
+    425 495 608 | | owner | mechanism_count=3 | InvalidValue | InvalidValue
+    425 495 608 | | owner | mechanism_count=0 | InvalidValue | InvalidValue
+    425 495 608 | | sudo | min_allowed_uids=256 | InvalidValue | MinAllowedUidsGreaterThanMaxAllowedUids
+    425 495 608 | | sudo | min_allowed_uids=8 | InvalidValue | MinAllowedUidsGreaterThanCurrentUids
+    425 495 608 | | sudo | min_allowed_uids=7 | ok | ok
+    425 495 608 | | sudo | max_allowed_validators=257 | ValueNotInBounds | MaxValidatorsLargerThanMaxUIds
+    425 495 608 | | sudo | max_allowed_validators=256 | ok | ok
+    425 495 608 | max_allowed_uids=64 | sudo | max_allowed_validators=65 | InvalidValue | MaxValidatorsLargerThanMaxUIds
+    495 608 | epoch_consensus=1 | sudo | max_allowed_validators=2 | ok | InvalidValue
+    495 608 | epoch_consensus=1 | sudo | max_allowed_validators=1 | ok | ok
+    425 495 608 | | owner | bonds_moving_average=975001 | ValueNotInBounds | BondsMovingAverageMaxReached
+    425 495 608 | | owner | bonds_moving_average=975000 | ok | ok
+    425 495 608 | | sudo | bonds_moving_average=975001 | ok | ok
+    425 495 608 | | owner | alpha_sigmoid_steepness=-1 | ValueNotInBounds | NegativeSigmoidSteepness
+    425 495 608 | | owner | alpha_sigmoid_steepness=0 | ok | ok
+    425 495 608 | | sudo | alpha_sigmoid_steepness=-1 | ok | ok
+    425 495 608 | | owner | alpha_low=2000 | InvalidValue | LiquidAlphaDisabled
+    425 495 608 | | owner | alpha_high=60000 | InvalidValue | LiquidAlphaDisabled
+    425 495 608 | liquid_alpha_enabled=1 | owner | alpha_high=2000 | InvalidValue | AlphaLowOutOfRange
+    425 495 608 | liquid_alpha_enabled=1 | owner | alpha_low=60000 | InvalidValue | AlphaLowOutOfRange
+    425 495 608 | liquid_alpha_enabled=1 | owner | alpha_high=1637 | ValueNotInBounds | AlphaHighTooLow
     425 | liquid_alpha_enabled=1 alpha_low=1638 | owner | alpha_high=1638 | ok | ok
     425 | liquid_alpha_enabled=1 | owner | alpha_high=45875 | ok | ok
     425 | liquid_alpha_enabled=1 | owner | alpha_high=45874 | InvalidValue | AlphaLowOutOfRange
@@ -96,70 +99,74 @@ const SETTERS: &str = "
     425 | liquid_alpha_enabled=1 | owner | alpha_low=58983 | InvalidValue | AlphaLowOutOfRange
     425 | liquid_alpha_enabled=1 | owner | alpha_low=1638 | ok | ok
     425 | liquid_alpha_enabled=1 | owner | alpha_low=1637 | ValueNotInBounds | AlphaLowOutOfRange
-    425 495 | | sudo | activity_cutoff=359 | ValueNotInBounds | ActivityCutoffTooLow
-    425 495 | | owner | activity_cutoff=360 | ok | ok
-    425 495 | | owner | reveal_period=101 | ValueNotInBounds | RevealPeriodTooLarge
-    425 495 | | owner | reveal_period=100 | ok | ok
-    425 495 | | owner | reveal_period=1 | ok | ok
-    425 495 | | owner | reveal_period=0 | ValueNotInBounds | RevealPeriodTooSmall
-    425 495 | admin_freeze_window=20 | owner | reveal_period=0 | frozen | frozen
-    425 495 | | owner | max_burn=18446744073709551615 | ValueNotInBounds | ok
-    425 495 | | owner | max_burn=100000000 | ValueNotInBounds | ValueNotInBounds
-    425 495 | | owner | max_burn=100000001 | ok | ok
-    425 495 | max_burn=200000000 | owner | min_burn=199999999 | ok | ok
-    425 495 | max_burn=200000000 | owner | min_burn=200000000 | ValueNotInBounds | ValueNotInBounds
-    425 495 | childkey_take_min=5 | owner | min_childkey_take=4 | InvalidValue | InvalidValue
-    425 495 | childkey_take_min=5 | owner | min_childkey_take=5 | ok | ok
-    425 495 | childkey_take_min=5 | owner | min_childkey_take=11796 | ok | ok
-    425 495 | childkey_take_min=5 | owner | min_childkey_take=11797 | InvalidValue | InvalidValue
-    425 495 | admin_freeze_window=20 | sudo | adjustment_interval=5 | frozen | ok
+    425 495 608 | | sudo | activity_cutoff=359 | ValueNotInBounds | ActivityCutoffTooLow
+    425 495 608 | | owner | activity_cutoff=360 | ok | ok
+    425 495 608 | | owner | reveal_period=101 | ValueNotInBounds | RevealPeriodTooLarge
+    425 495 608 | | owner | reveal_period=100 | ok | ok
+    425 495 608 | | owner | reveal_period=1 | ok | ok
+    425 495 608 | | owner | reveal_period=0 | ValueNotInBounds | RevealPeriodTooSmall
+    425 495 608 | admin_freeze_window=20 | owner | reveal_period=0 | frozen | frozen
+    425 495 608 | | owner | max_burn=18446744073709551615 | ValueNotInBounds | ok
+    425 495 608 | | owner | max_burn=100000000 | ValueNotInBounds | ValueNotInBounds
+    425 495 608 | | owner | max_burn=100000001 | ok | ok
+    425 495 608 | max_burn=200000000 | owner | min_burn=199999999 | ok | ok
+    425 495 608 | max_burn=200000000 | owner | min_burn=200000000 | ValueNotInBounds | ValueNotInBounds
+    425 495 608 | childkey_take_min=5 | owner | min_childkey_take=4 | InvalidValue | InvalidValue
+    425 495 608 | childkey_take_min=5 | owner | min_childkey_take=5 | ok | ok
+    425 495 608 | childkey_take_min=5 | owner | min_childkey_take=11796 | ok | ok
+    425 495 608 | childkey_take_min=5 | owner | min_childkey_take=11797 | InvalidValue | InvalidValue
+    425 495 608 | admin_freeze_window=20 | sudo | adjustment_interval=5 | frozen | ok
     425 | | owner | min_difficulty=1000 | BadOrigin | BadOrigin
-    495 | | owner | min_difficulty=1000 | BadOrigin | ok
-    495 | | owner | difficulty=0 | BadOrigin | ok
-    495 | admin_freeze_window=20 | owner | difficulty=5 | BadOrigin | frozen
-    495 | | owner | difficulty=5@0 | BadOrigin | NotPermittedOnRootSubnet
-    495 | | sudo | difficulty=5@0 | ok | ok
+    495 608 | | owner | min_difficulty=1000 | BadOrigin | ok
+    495 608 | | owner | difficulty=0 | BadOrigin | ok
+    495 608 | admin_freeze_window=20 | owner | difficulty=5 | BadOrigin | frozen
+    495 608 | | owner | difficulty=5@0 | BadOrigin | NotPermittedOnRootSubnet
+    495 608 | | sudo | difficulty=5@0 | ok | ok
     425 | admin_freeze_window=20 | sudo | registration_allowed=0 | ok | ok
-    495 | pow_registration_allowed=1 admin_freeze_window=20 | sudo | registration_allowed=0 | ok | frozen
-    495 | pow_registration_allowed=1 admin_freeze_window=20 | owner | registration_allowed=0 | frozen | frozen
+    495 608 | pow_registration_allowed=1 admin_freeze_window=20 | sudo | registration_allowed=0 | ok | frozen
+    495 608 | pow_registration_allowed=1 admin_freeze_window=20 | owner | registration_allowed=0 | frozen | frozen
     425 | | owner | pow_registration_allowed=1 | NeedsNewerRuntime | POWRegistrationDisabled
-    425 495 | | sudo | burn_half_life=0@0 | InvalidValue | NotPermittedOnRootSubnet
-    425 495 | | owner | emission_enabled=1@0 | InvalidValue | BadOrigin
-    495 | | sudo | epoch_consensus=1@0 | InvalidValue | InvalidValue
-    425 495 | | owner | rho=1@9 | SubnetDoesNotExist | BadOrigin
-    425 495 | | sudo | rho=1@9 | SubnetDoesNotExist | SubnetDoesNotExist
-    425 495 | | sudo | mechanism_count=1@9 | SubnetDoesNotExist | MechanismDoesNotExist
-    495 | | sudo | owner_cut_enabled=1@9 | Deprecated | Deprecated
-    495 | | sudo | owner_cut_enabled=1 | Deprecated | Deprecated
-    425 495 | | sudo | fee_rate=1@9 | SubnetDoesNotExist | MechanismDoesNotExist
-    495 | | sudo | epoch_consensus=1@9 | SubnetDoesNotExist | SubnetNotExists
+    425 495 608 | | sudo | burn_half_life=0@0 | InvalidValue | NotPermittedOnRootSubnet
+    425 495 608 | | owner | emission_enabled=1@0 | InvalidValue | BadOrigin
+    495 608 | | sudo | epoch_consensus=1@0 | InvalidValue | InvalidValue
+    425 495 608 | | owner | rho=1@9 | SubnetDoesNotExist | BadOrigin
+    425 495 608 | | sudo | rho=1@9 | SubnetDoesNotExist | SubnetDoesNotExist
+    425 495 608 | | sudo | mechanism_count=1@9 | SubnetDoesNotExist | MechanismDoesNotExist
+    495 608 | | sudo | owner_cut_enabled=1@9 | Deprecated | Deprecated
+    495 608 | | sudo | owner_cut_enabled=1 | Deprecated | Deprecated
+    425 495 608 | | sudo | fee_rate=1@9 | SubnetDoesNotExist | MechanismDoesNotExist
+    495 608 | | sudo | epoch_consensus=1@9 | SubnetDoesNotExist | SubnetNotExists
     425 | | sudo | tempo=1@9 | SubnetDoesNotExist | SubnetDoesNotExist
-    495 | | sudo | tempo=1@9 | SubnetDoesNotExist | SubnetNotExists";
+    495 608 | | sudo | tempo=1@9 | SubnetDoesNotExist | SubnetNotExists";
 
 #[test]
 fn setters() {
-    let networks = BTreeMap::from(["425", "495"].map(|name| {
-        let runtime = Runtime::parse(name).expect("a runtime");
-        (name, [Revision::FIRST, Revision::LATEST].map(|revision| network(runtime, revision)))
-    }));
+    let mut networks = Vec::new();
+    for runtime in &Runtime::ALL {
+        for revision in [Revision::FIRST, Revision::LATEST].into_iter().filter(|one| runtime.runs_under(*one))
+        {
+            networks.push((runtime.number.to_string(), revision, network(runtime, revision)));
+        }
+    }
 
     for row in SETTERS.lines().skip(1) {
         let row = row.replace("frozen", AdminActionProhibitedDuringWeightsWindow.name());
         let cells = Vec::from_iter(row.split('|').map(str::trim));
         let [runtimes, before, signer, tried, old, new] = cells[..] else { panic!("{row}") };
-        for runtime in runtimes.split(' ') {
-            let results = networks[runtime].clone().map(|mut chain| {
-                given(&mut chain, before);
-                result(&chain, if signer == "sudo" { SUDO } else { OWNER }, &set(tried))
-            });
-            assert_eq!(results, [old, new], "{runtime}: {row}");
+        for (runtime, revision, chain) in networks.iter().filter(|(runtime, ..)| runtimes.contains(runtime)) {
+            let mut chain = chain.clone();
+            given(&mut chain, before);
+
+            let found = result(&chain, if signer == "sudo" { SUDO } else { OWNER }, &set(tried));
+            let expected = if *revision == Revision::FIRST { old } else { new };
+            assert_eq!(found, expected, "runtime {runtime}, revision {revision}: {row}");
         }
     }
 }
 
 #[test]
 fn each_difficulty_has_its_own_rate_limit_and_is_listed_as_the_owners() {
-    let mut chain = network(Runtime::up_to(495), Revision::LATEST);
+    let mut chain = network(Runtime::LATEST, Revision::LATEST);
     given(&mut chain, "owner_hyperparam_rate_limit=2");
     for name in ["difficulty", "min_difficulty"] {
         let lower = set(&format!("{name}=5"));
@@ -170,13 +177,13 @@ fn each_difficulty_has_its_own_rate_limit_and_is_listed_as_the_owners() {
     }
 }
 
-/// Checks a call's result under revision 1, and now under the runtimes 425 and 495.
+/// Checks a call's result under revision 1, and now under runtime 425 and under the newest one.
 #[track_caller]
 fn compare(setup: fn(&mut MemoryChain), signer: &str, tried: Call, expected: &str) {
     let rules = [
         (Runtime::up_to(495), Revision::FIRST),
         (Runtime::FIRST, Revision::LATEST),
-        (Runtime::up_to(495), Revision::LATEST),
+        (Runtime::LATEST, Revision::LATEST),
     ];
     let results = rules.map(|(runtime, revision)| {
         let mut chain = network(runtime, revision);
@@ -267,7 +274,7 @@ fn addresses() {
         key,
         "NonAssociatedColdKey HotKeyNotRegisteredInSubNet HotKeyNotRegisteredInSubNet",
     );
-    let mut chain = network(Runtime::FIRST, Revision::LATEST);
+    let mut chain = network(Runtime::LATEST, Revision::LATEST);
     let serves = [axon(0x7f00_0001, 4), axon(1, 6), axon(0x7f00_0002, 4)]
         .map(|axon| Call::ServeAxon { netuid: 1, axon });
     assert_eq!(serves.each_ref().map(|serve| result(&chain, "//m1", serve)), ["ok"; 3]);
@@ -292,7 +299,7 @@ fn a_certificate_that_is_too_long_is_ignored_for_free() {
     let old = network(Runtime::FIRST, Revision::FIRST);
     let refusal = admit(&old.state, 1, &signed(&old, "//m1", serve(1, 66)));
     assert_eq!(refusal.map_err(|error| error.name()), Err("CannotPayFee"));
-    let (mut chain, real) = (network(Runtime::FIRST, Revision::LATEST), account("//m1"));
+    let (mut chain, real) = (network(Runtime::LATEST, Revision::LATEST), account("//m1"));
     for (ip, bytes) in [(1, 65), (2, 66), (3, 30_000)] {
         let (_, outcome) = chain.produce(vec![signed(&chain, "//m1", serve(ip, bytes))]);
         assert_eq!((outcome.receipts[0].result, outcome.receipts[0].fee), (Ok(()), Tao::ZERO));
@@ -320,7 +327,7 @@ fn small_nominations_are_cleared_only_if_the_factor_exceeds_the_old_amount() {
     for (revision, factor, stays) in
         [(Revision::FIRST, 1_000, false), (Revision::LATEST, 1_000, true), (Revision::LATEST, 1_001, false)]
     {
-        let mut chain = network(Runtime::FIRST, revision);
+        let mut chain = network(RuntimeName::Latest.under(revision), revision);
         given(
             &mut chain,
             &format!(
@@ -340,8 +347,8 @@ fn extrinsics() {
         (([19u8, 72], 1u16, 11u16).encode(), Err(InvalidValue), Err(InvalidValue)),
         (register, Ok(()), Ok(())),
     ];
-    let mut chains =
-        [Revision::FIRST, Revision::LATEST].map(|revision| network(Runtime::up_to(495), revision));
+    let mut chains = [Revision::FIRST, Revision::LATEST]
+        .map(|revision| network(RuntimeName::Latest.under(revision), revision));
     for (bytes, old, new) in rows {
         let send = |chain: &mut MemoryChain| {
             let transaction = extrinsic(chain, OWNER, SPEC_VERSION, &bytes);

@@ -22,9 +22,10 @@ mod votes;
 use super::{dissolve::stranger, properties::Bare, *};
 use crate::{
     calls::prelude::CallResult,
-    extensions::baskets::tests::genesis_495,
+    extensions::baskets::tests::two_subnets,
     ledger::{added_params::Place, pools::Position, registration},
     params::{revisions::Revision, runtimes::Runtime},
+    testing::under,
 };
 use CallError::*;
 use std::{fmt::Debug, ops::Range};
@@ -33,12 +34,21 @@ use std::{fmt::Debug, ops::Range};
 const UNIT: u64 = 1_000_000_000;
 
 /// A network in block 1 with two equal subnets, whose tempo is 5. `//Alice` owns both, and is the sudo key.
-pub(crate) fn network(runtime: u32, settings: &str) -> Bare {
-    network_under(Revision::LATEST, runtime, settings)
+pub(crate) fn network(settings: &str) -> Bare {
+    start(&two_subnets(), settings)
 }
 
-fn network_under(revision: Revision, runtime: u32, settings: &str) -> Bare {
-    let genesis = genesis_495().with_runtime(Runtime::up_to(runtime)).with_revision(revision);
+/// The same network under the runtime with this number.
+fn network_of(runtime: u32, settings: &str) -> Bare {
+    start(&two_subnets().with_runtime(Runtime::up_to(runtime)), settings)
+}
+
+/// The same network under this revision, and the newest runtime that it has.
+fn network_under(revision: Revision, settings: &str) -> Bare {
+    start(&under(revision, two_subnets()), settings)
+}
+
+fn start(genesis: &Genesis, settings: &str) -> Bare {
     let (_, changes) = genesis.build().expect("the genesis builds");
 
     let mut chain = Bare { state: MemoryState::default(), block: block(1) };

@@ -235,9 +235,9 @@ fn the_extensions_of_0_1_0_have_its_results() {
     assert_eq!(Run::through(&released_genesis(), 5, &parts).roots(), roots);
 }
 
-/// The development network as the releases created it.
+/// The development network as the first releases created it.
 fn released_genesis() -> Genesis {
-    Genesis::dev(DevOptions::default())
+    dev_genesis().with_runtime(Runtime::FIRST).with_revision(Revision::FIRST)
 }
 
 fn weights(netuid: u16, uid: u16) -> Call {

@@ -13,7 +13,7 @@ use crate::{
     params::{revisions::Revision, runtimes::Runtime},
     state::tree::Tree,
     step,
-    testing::any_revision,
+    testing::{any_revision, under},
 };
 use proptest::prelude::*;
 use taonet_subnets::yuma::submission::{Commitment, WeightsPayload};
@@ -37,14 +37,13 @@ const NETWORK: [(&str, u64); 14] = [
 ];
 
 pub(crate) fn fast_chain() -> MemoryChain {
-    fast_chain_under(Runtime::FIRST, Revision::LATEST)
+    fast_chain_under(Runtime::LATEST, Revision::LATEST)
 }
 
 fn fast_chain_under(runtime: &Runtime, revision: Revision) -> MemoryChain {
-    // Runtime 608 exists only under the revisions that know it.
-    let revision = if runtime.number >= 608 { Revision::LATEST } else { revision };
+    let revision = if runtime.runs_under(revision) { revision } else { Revision::LATEST };
     let options = DevOptions { tempo: 5, ..DevOptions::default() };
-    let mut genesis = dev_genesis_with(options).with_runtime(runtime).with_revision(revision);
+    let mut genesis = Genesis::dev(options).with_runtime(runtime).with_revision(revision);
     let set = |(name, value): (&str, u64)| (name.to_owned(), ParamText::from(value));
     genesis.params.extend(NETWORK.map(set));
     genesis.root.params.extend([set(("max_allowed_uids", 4))]);
@@ -75,7 +74,7 @@ pub(crate) struct Bare {
 
 impl Bare {
     pub(crate) fn new() -> Bare {
-        Bare::under(Runtime::FIRST, Revision::LATEST)
+        Bare::under(Runtime::LATEST, Revision::LATEST)
     }
 
     fn under(runtime: &Runtime, revision: Revision) -> Bare {
@@ -328,7 +327,7 @@ const VALIDATORS: [&str; 4] = ["//Alice", "//val-a", "//val-b", "//m1"];
 
 /// A network on which epochs pass quickly.
 fn genesis() -> Genesis {
-    dev_genesis_with(DevOptions { tempo: 3, ..DevOptions::default() })
+    Genesis::dev(DevOptions { tempo: 3, ..DevOptions::default() })
 }
 
 /// What a signer does. The actions use only a few different rows of weights, so that a random reveal often matches an
@@ -460,7 +459,7 @@ proptest! {
         actions in prop::collection::vec((prop::sample::select(&VALIDATORS[..]), action(), (0u8..2, 0u8..3)), 1..80),
         revision in any_revision(),
     ) {
-        let genesis = genesis().with_revision(revision);
+        let genesis = under(revision, genesis());
         let (mut builder, mut follower) =
             (MemoryChain::new(&genesis).expect("it builds"), MemoryChain::new(&genesis).expect("it builds"));
         let setup = [set("max_allowed_uids", 128), set("commit_reveal_enabled", 1)];

@@ -5,7 +5,7 @@ use crate::{
     BlockError,
     extrinsic::SPEC_VERSION,
     params::revisions::Revision,
-    testing::{chain_of, extrinsic},
+    testing::{chain_of_revision, extrinsic},
 };
 use parity_scale_codec::{Compact, Encode};
 use std::assert_matches;
@@ -75,7 +75,7 @@ fn an_extrinsic_of_no_version_spends_the_money_of_another_account() {
 #[test]
 fn a_network_of_any_revision_is_closed_within_the_block_and_only_governance_opens_it() {
     for revision in Revision::all() {
-        let mut chain = chain_of(revision);
+        let mut chain = chain_of_revision(revision);
         let close = signed(&chain, "//Alice", Call::DevRestrict { enabled: true });
         let late = signed(&chain, "//Bob", fund(NOBODY, 7_000));
         assert_eq!(chain.produce(vec![close.clone(), late]).0.transactions, [close]);

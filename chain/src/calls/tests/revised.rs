@@ -1,5 +1,5 @@
 //! Tests of corrected rules. Each has three results: under the first revision, and under the latest one with runtime
-//! 425 and with runtime 495.
+//! 425 and with the newest runtime.
 
 mod emission;
 mod lending;
@@ -10,7 +10,7 @@ mod weights;
 
 use super::{properties::Bare, *};
 use crate::{
-    extensions::baskets::tests::genesis_495,
+    extensions::baskets::tests::two_subnets,
     params::{revisions::Revision, runtimes::Runtime},
 };
 use CallError::*;
@@ -29,20 +29,20 @@ fn results_of<T: Debug + PartialEq>(
     change: impl Fn(Genesis) -> Genesis,
     story: impl Fn(&mut Bare) -> T,
 ) -> [T; 3] {
-    let [first, of_425] = revisions(Runtime::FIRST, &change, &story);
-    let [again, of_495] = revisions(Runtime::up_to(495), &change, &story);
+    let [first, of_425] = revisions([Runtime::FIRST; 2], &change, &story);
+    let [again, today] = revisions([Runtime::up_to(495), Runtime::LATEST], &change, &story);
     assert_eq!(first, again, "the runtimes differ under the first revision");
-    [first, of_425, of_495]
+    [first, of_425, today]
 }
 
-/// The results under the first and the latest revision of one runtime.
+/// The results under the first and the latest revision, each with its runtime.
 fn revisions<T>(
-    runtime: &Runtime,
+    [old, new]: [&Runtime; 2],
     change: impl Fn(Genesis) -> Genesis,
     story: impl Fn(&mut Bare) -> T,
 ) -> [T; 2] {
-    [Revision::FIRST, Revision::LATEST].map(|revision| {
-        let genesis = change(genesis_495().with_runtime(runtime).with_revision(revision));
+    [(old, Revision::FIRST), (new, Revision::LATEST)].map(|(runtime, revision)| {
+        let genesis = change(two_subnets().with_runtime(runtime).with_revision(revision));
         story(&mut Bare {
             state: MemoryChain::new(&genesis).expect("the genesis builds").state,
             block: block(1),
@@ -50,8 +50,9 @@ fn revisions<T>(
     })
 }
 
-fn under_495<T>(story: impl Fn(&mut Bare) -> T) -> [T; 2] {
-    revisions(Runtime::up_to(495), |genesis| genesis, story)
+/// For a rule that runtime 425 lacks: the results under the first revision with runtime 495, and today.
+fn then_and_now<T>(story: impl Fn(&mut Bare) -> T) -> [T; 2] {
+    revisions([Runtime::up_to(495), Runtime::LATEST], |genesis| genesis, story)
 }
 
 impl Bare {

@@ -10,9 +10,7 @@ use crate::{
     memory::MemoryChain,
     params::{Param, ParamId, Scope},
     state::Overlay,
-    testing::{
-        account, call, chain_of_495, change, extrinsic, genesis_of_495, newest_chain, newest_genesis, signed,
-    },
+    testing::{account, call, chain, chain_of, change, dev_genesis, extrinsic, genesis_of, signed},
     violations,
 };
 use parity_scale_codec::{Compact, Encode};
@@ -32,7 +30,7 @@ type Verdict = Result<(), CallError>;
 
 /// The results of `test` on a dev network, under 495 and under 608.
 fn under_both<T>(test: impl Fn(&mut Overlay<'_>) -> T) -> [T; 2] {
-    [chain_of_495(), newest_chain()].map(|chain| test(&mut Overlay::new(&chain.state)))
+    [chain_of(495), chain()].map(|chain| test(&mut Overlay::new(&chain.state)))
 }
 
 #[test]
@@ -60,7 +58,7 @@ fn a_split_may_destroy_any_share_and_give_miners_nothing() {
 #[test]
 fn a_genesis_has_the_limits_of_its_runtimes_splits() {
     let builds = |change: &dyn Fn(&mut Genesis)| {
-        [genesis_of_495(), newest_genesis()].map(|mut genesis| {
+        [genesis_of(495), dev_genesis()].map(|mut genesis| {
             change(&mut genesis);
             genesis.build().is_ok()
         })
@@ -84,7 +82,7 @@ fn a_copied_split_may_always_burn_any_part() {
     let copied = |burn, recycle| {
         let [burn, recycle] = [burn, recycle].map(|part| part_of_whole(part, 100));
         let split = Split::from_parts([burn, recycle, 0, 1, WHOLE - burn - recycle - 1]);
-        [genesis_of_495(), newest_genesis()]
+        [genesis_of(495), dev_genesis()]
             .map(|genesis| emission::check_copied_split(genesis.runtime(), &split))
     };
 
@@ -104,7 +102,7 @@ fn configure(state: &mut Overlay<'_>, settings: &str) {
 }
 
 fn configured(settings: &str) -> [MemoryChain; 2] {
-    [chain_of_495(), newest_chain()].map(|mut chain| {
+    [chain_of(495), chain()].map(|mut chain| {
         change(&mut chain, |state| configure(state, settings));
         chain
     })

@@ -13,18 +13,26 @@ use crate::{
 use std::assert_matches;
 use taonet_subnets::pool::DEFAULT_SELL_LIMIT;
 
-/// The genesis of a dev network with runtime 495 and two equal subnets.
-pub(crate) fn genesis_495() -> Genesis {
-    let mut genesis = dev_genesis_with(DevOptions { tempo: 5, ..DevOptions::default() });
-    genesis.runtime = Some(Runtime::up_to(495));
+/// The genesis of a dev network with two equal subnets.
+pub(crate) fn two_subnets() -> Genesis {
+    let mut genesis = Genesis::dev(DevOptions { tempo: 5, ..DevOptions::default() });
     genesis.subnets.push(GenesisSubnet { netuid: 2, ..genesis.subnets[0].clone() });
     genesis
 }
 
 impl Bare {
-    /// A network with runtime 495 before its first block. `//Ferdie` has 30,000 TAO on root with `//val-b`.
-    pub(crate) fn of_495() -> Bare {
-        Bare { state: MemoryChain::new(&genesis_495()).expect("the genesis builds").state, block: block(0) }
+    /// A network with two subnets before its first block. `//Ferdie` has 30,000 TAO on root with `//val-b`.
+    pub(crate) fn with_two_subnets() -> Bare {
+        Bare::of(&two_subnets())
+    }
+
+    /// The same network under runtime 495.
+    fn of_495() -> Bare {
+        Bare::of(&two_subnets().with_runtime(Runtime::up_to(495)))
+    }
+
+    fn of(genesis: &Genesis) -> Bare {
+        Bare { state: MemoryChain::new(genesis).expect("the genesis builds").state, block: block(0) }
     }
 
     pub(crate) fn change<T>(&mut self, change: impl FnOnce(&mut Overlay<'_>) -> T) -> T {
@@ -115,7 +123,7 @@ fn close(found: u64, expected: u64, tolerance: u64) {
 /// `//Ferdie` has three quarters of the root stake and `//Eve` one quarter. The basket holds 1,000 alpha of subnet 1,
 /// whose pool has 5,000 TAO and 4,000 alpha. So it is worth 5,000 * 1,000 / 5,000 = 1,000 TAO.
 fn filled() -> Bare {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     net.must("//Eve", stake(10_000));
     net.deposit(1, Alpha::whole(1_000));
     net
@@ -172,7 +180,7 @@ fn shares_stay_when_root_stake_changes() {
 
 #[test]
 fn a_change_of_root_stake_settles_first() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     net.earn("//val-b", 1, Alpha::whole(1_000));
     let events = net.must("//Dave", stake(30_000));
     assert_matches!(events[..], [Event::BasketDeposited { .. }, Event::StakeAdded { .. }], "{events:?}");
@@ -197,7 +205,7 @@ fn a_later_dividend_buys_shares_at_the_baskets_price() {
 
 #[test]
 fn what_the_cash_earns_raises_the_value_of_every_share() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     net.must("//Dave", buy(10_000 * TAO));
     assert_eq!((net.held(&val()), net.owed("//Dave")), (vec![(ROOT, 10_000 * TAO)], 10_000 * TAO));
     // The cash is a quarter of the hotkey's root stake, so Dave gains a quarter of the dividend's 1,000 TAO.
@@ -209,7 +217,7 @@ fn what_the_cash_earns_raises_the_value_of_every_share() {
 
 #[test]
 fn small_dividends_wait_and_small_claims_do_nothing() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     // At a price of 1.25, the threshold of 500,000 RAO needs 400,000 units of alpha.
     assert_eq!(net.deposit(1, Alpha::new(399_999)), None);
     assert_eq!(baskets::waiting(&net.state, &val()), [(1, Alpha::new(399_999))]);
@@ -249,7 +257,7 @@ fn alpha_that_no_pool_buys_is_written_off() {
 
 #[test]
 fn dividends_that_nobody_could_own_are_recycled() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     net.must("//Ferdie", unstake());
     // `//val-b` has no stakers on root, and `//m1` has no UID there.
     net.must("//Eve", Call::AddStake { hotkey: account("//m1"), netuid: ROOT, amount: Tao::whole(10) });
@@ -263,7 +271,7 @@ fn dividends_that_nobody_could_own_are_recycled() {
 
 #[test]
 fn each_block_settles_one_hotkey() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     let mut hotkeys = ["//val-a", "//val-b", "//val-c"];
     for hotkey in &hotkeys {
         net.earn(hotkey, 1, Alpha::whole(1));
@@ -278,7 +286,7 @@ fn each_block_settles_one_hotkey() {
 
 #[test]
 fn epochs_fill_the_baskets_and_nothing_is_claimed_by_itself() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     net.must("//Alice", Call::DevSetMovingPrice { netuid: 1, price: 2 << 32 });
     net.next_block();
     net.must("//val-b", Call::SetWeights { netuid: 1, uids: vec![3], values: vec![1], version_key: 0 });
@@ -346,7 +354,7 @@ fn errors() {
 
 #[test]
 fn a_small_holding_is_no_small_nomination() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     net.deposit(1, Alpha::new(1_000_000));
     net.must(
         "//Alice",
@@ -415,12 +423,12 @@ fn a_dissolution_turns_the_holding_into_cash() {
 
 #[test]
 fn a_holding_of_more_than_a_thousand_pools_has_a_value() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     net.change(|state| subnets::update(state, 1, |subnet| subnet.pool.alpha = Alpha::whole(1)));
     assert!(
         net.subnet(1)
             .pool
-            .quote_sell(Alpha::whole(1_999), DEFAULT_SELL_LIMIT, taonet_subnets::pool::Pricing::before_608(0))
+            .quote_sell(Alpha::whole(1_999), DEFAULT_SELL_LIMIT, taonet_subnets::pool::Pricing::new(0))
             .is_err()
     );
     net.deposit(1, Alpha::whole(1_999));
@@ -485,15 +493,9 @@ fn random_histories_pay_out_the_whole_basket() {
     }
 }
 
-/// A network with runtime 608 before its first block.
-fn of_608() -> Bare {
-    let genesis = genesis_495().with_runtime(Runtime::LATEST);
-    Bare { state: MemoryChain::new(&genesis).expect("the genesis builds").state, block: block(0) }
-}
-
 #[test]
 fn from_runtime_608_on_the_author_gets_the_fee_of_bought_shares() {
-    let fees = [Bare::of_495(), of_608()].map(|mut net| {
+    let fees = [Bare::of_495(), Bare::with_two_subnets()].map(|mut net| {
         net.deposit(1, Alpha::whole(100));
         let before = accounts::balance(&net.state, &account("//Bob"));
         net.must("//Eve", buy(65_535_000));
@@ -505,7 +507,7 @@ fn from_runtime_608_on_the_author_gets_the_fee_of_bought_shares() {
 
 #[test]
 fn from_runtime_608_on_a_watermark_is_rounded_down() {
-    let [of_495, of_608] = [Bare::of_495(), of_608()].map(|mut net| {
+    let [of_495, of_608] = [Bare::of_495(), Bare::with_two_subnets()].map(|mut net| {
         net.deposit(1, Alpha::whole(100));
         net.must("//Eve", stake(7));
         let rate = baskets::basket(&net.state, &val()).expect("a basket").rate.to_bits();
@@ -515,8 +517,8 @@ fn from_runtime_608_on_a_watermark_is_rounded_down() {
 }
 
 #[test]
-fn from_runtime_608_on_a_claim_leaves_alpha_that_sells_for_nothing() {
-    let mut net = of_608();
+fn a_claim_leaves_alpha_that_sells_for_nothing() {
+    let mut net = Bare::with_two_subnets();
     net.deposit(1, Alpha::whole(100));
     net.change(|state| {
         subnets::update(state, 2, |subnet| subnet.alpha_out = subnet.alpha_out.saturating_add(Alpha::new(1)));
@@ -530,14 +532,12 @@ fn from_runtime_608_on_a_claim_leaves_alpha_that_sells_for_nothing() {
 }
 
 #[test]
-fn under_runtime_608_a_move_to_root_settles_the_basket_after_its_sale() {
+fn a_move_to_root_settles_the_basket_after_its_sale() {
     let amount = Alpha::whole(100);
     let swap = Call::SwapStake { hotkey: val(), origin_netuid: 1, destination_netuid: ROOT, amount };
 
     for call in [swap, Call::UnstakeAllAlpha { hotkey: val(), min_received: Tao::ZERO }] {
-        let genesis = genesis_495().with_runtime(Runtime::LATEST);
-        let mut net =
-            Bare { state: MemoryChain::new(&genesis).expect("the genesis builds").state, block: block(0) };
+        let mut net = Bare::with_two_subnets();
         net.earn("//val-b", 1, Alpha::whole(10));
 
         let events = net.must("//Ferdie", call);
@@ -551,7 +551,7 @@ fn under_runtime_608_a_move_to_root_settles_the_basket_after_its_sale() {
 
 #[test]
 fn from_runtime_608_on_a_hotkey_swap_that_keeps_the_stake_settles_nothing() {
-    let waiting = [Bare::of_495(), of_608()].map(|mut net| {
+    let waiting = [Bare::of_495(), Bare::with_two_subnets()].map(|mut net| {
         net.earn("//val-b", 1, Alpha::whole(10));
         let new_hotkey = account("//new");
         net.must(

@@ -8,7 +8,7 @@ use crate::{
         Subnet,
         payments::{ChannelView, DEFAULT_PRICE as PRICE, Seller},
     },
-    testing::{any_revision, chain_of},
+    testing::{any_revision, chain_of_revision},
 };
 use proptest::prelude::*;
 
@@ -182,7 +182,7 @@ proptest! {
         steps in prop::collection::vec(0..200_usize, 1..200),
         revision in any_revision(),
     ) {
-        let (base, payer, channel, close) = (chain_of(revision).state, key("//Charlie"), channel(), close());
+        let (base, payer, channel, close) = (chain_of_revision(revision).state, key("//Charlie"), channel(), close());
         let (mut state, mut seller, mut sold) = (Overlay::new(&base), Seller::new(None), Vec::new());
         // At the end the customer tries to close in every block.
         for (height, step) in (1..).zip(steps.into_iter().chain([100; 45])) {
@@ -218,7 +218,7 @@ proptest! {
 
 #[test]
 fn the_smallest_payment_the_price_limit_and_the_shortest_notice() {
-    let mut chain = limits::network(425, "");
+    let mut chain = limits::network("");
     chain.change(fill);
     let view = view(&chain.state);
 

@@ -1,5 +1,5 @@
-//! Tests of what a subnet can choose under runtime 495: Null consensus, collateral, proof of work, and the consensus of
-//! liquid alpha. They run on subnet 1 of the development network, which `//Alice` owns and governs.
+//! Tests of what a subnet can choose: Null consensus, collateral, proof of work, and the consensus of liquid alpha. They
+//! run on subnet 1 of the development network, which `//Alice` owns and governs.
 
 use crate::{
     calls::tests::{properties::Bare, *},
@@ -11,9 +11,12 @@ use CallError::*;
 /// The owner of subnet 1. It is not the sudo account, so its rights and rate limits are those of an owner.
 pub(crate) const OWNER: &str = "//Charlie";
 
-pub(crate) fn genesis(runtime: u16, values: &[(&str, &str)]) -> Genesis {
-    let mut genesis = dev_genesis();
-    genesis.runtime = Some(Runtime::up_to(u32::from(runtime)));
+pub(crate) fn genesis(values: &[(&str, &str)]) -> Genesis {
+    genesis_under(Runtime::LATEST, values)
+}
+
+pub(crate) fn genesis_under(runtime: &Runtime, values: &[(&str, &str)]) -> Genesis {
+    let mut genesis = dev_genesis().with_runtime(runtime);
     let subnet = &mut genesis.subnets[0];
     (subnet.owner, subnet.owner_hotkey) = (account(OWNER), account("//owner-hotkey"));
     subnet.params.extend(values.iter().map(|(name, value)| ((*name).into(), ParamText((*value).into()))));
@@ -40,9 +43,9 @@ pub(crate) fn start(genesis: &Genesis) -> Bare {
     chain
 }
 
-/// A network with runtime 495 in block 1. Subnet 1 has these parameters.
+/// A network in block 1. Subnet 1 has these parameters.
 pub(crate) fn network(values: &[(&str, &str)]) -> Bare {
-    start(&genesis(495, values))
+    start(&genesis(values))
 }
 
 pub(crate) fn set(name: &str, value: &str) -> Call {
@@ -91,7 +94,7 @@ impl Bare {
 
 #[test]
 fn runtime_425_has_none_of_the_choices() {
-    let mut chain = start(&genesis(425, &[]));
+    let mut chain = start(&genesis_under(Runtime::FIRST, &[]));
     let (netuid, hotkey, alpha) = (1, account("//m1"), Alpha::whole(1));
     for call in [
         set("epoch_consensus", "null"),
@@ -114,9 +117,11 @@ fn runtime_425_has_none_of_the_choices() {
 
 #[test]
 fn a_genesis_is_refused_if_its_runtime_or_its_consensus_forbids_a_value() {
-    let error = |runtime, values| genesis(runtime, values).build().err().map(|error| error.to_string());
-    let too_many = error(495, &[("max_allowed_uids", "257")]).expect("an error");
+    let error = |runtime, values| genesis_under(runtime, values).build().err().map(|error| error.to_string());
+    let too_many = error(Runtime::LATEST, &[("max_allowed_uids", "257")]).expect("an error");
     assert!(too_many.contains("Null consensus"), "{too_many}");
-    assert!(error(425, &[("epoch_consensus", "null")]).is_some_and(|error| error.contains("runtime")));
-    assert_eq!(error(495, &[("max_allowed_uids", "2500"), ("epoch_consensus", "null")]), None);
+    assert!(
+        error(Runtime::FIRST, &[("epoch_consensus", "null")]).is_some_and(|error| error.contains("runtime"))
+    );
+    assert_eq!(error(Runtime::LATEST, &[("max_allowed_uids", "2500"), ("epoch_consensus", "null")]), None);
 }

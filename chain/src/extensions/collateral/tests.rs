@@ -69,7 +69,7 @@ fn mine(chain: &mut Bare) -> u64 {
 
 /// The miner owns the hotkey. The pool has 1,000 TAO and 2,000 alpha, as in the public network's tests.
 fn with_moving_price(price: I96F32) -> Bare {
-    let mut genesis = genesis(495, &[]);
+    let mut genesis = genesis(&[]);
     (genesis.subnets[0].tao, genesis.subnets[0].alpha) = (Tao::whole(1_000), Alpha::whole(2_000));
     let mut chain = start(&genesis);
     chain.edit(|state| subnets::update(state, 1, |subnet| subnet.moving_price = price));
@@ -81,8 +81,7 @@ fn with_moving_price(price: I96F32) -> Bare {
 fn one_trade_pays_the_burn_and_the_collateral() {
     let mut chain = network(&TERMS);
     let (before, had) = (subnets::state_of(&chain.state, 1).expect("subnet 1"), balance(&chain));
-    let trade =
-        before.pool.quote_buy(before.burn, DEFAULT_BUY_LIMIT, Pricing::before_608(33)).expect("a trade");
+    let trade = before.pool.quote_buy(before.burn, DEFAULT_BUY_LIMIT, Pricing::new(33)).expect("a trade");
     let author = accounts::balance(&chain.state, &account("//Bob"));
     let events = chain.succeeds(MINER, register());
     let (price, after) = (before.burn.units(), subnets::state_of(&chain.state, 1).expect("subnet 1"));

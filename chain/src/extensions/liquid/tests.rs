@@ -4,6 +4,7 @@ use crate::{
     calls::tests::{properties::Bare, *},
     extensions::choices::tests::*,
     ledger::liquid,
+    params::runtimes::Runtime,
 };
 
 const LIQUID: (&str, &str) = ("liquid_alpha_enabled", "true");
@@ -16,8 +17,8 @@ fn all_weight(chain: &mut Bare, uid: u16) {
 }
 
 /// A bond to UID 3 after the first epoch, and one to UID 4 after all validators have changed to that neuron.
-fn bonds(runtime: u16, values: &[(&str, &str)]) -> [u16; 2] {
-    let mut chain = start(&genesis(runtime, &[&[LIQUID], values].concat()));
+fn bonds(runtime: &Runtime, values: &[(&str, &str)]) -> [u16; 2] {
+    let mut chain = start(&genesis_under(runtime, &[&[LIQUID], values].concat()));
     [3, 4].map(|uid| {
         all_weight(&mut chain, uid);
         epochs::bonds(&chain.state, 1, 0).into_iter().find(|(to, _)| *to == uid).expect("a bond").1
@@ -31,11 +32,11 @@ fn a_weight_above_the_previous_consensus_grows_its_bond_faster() {
     let (slow, fast) = (45_962, 58_894);
     let mode = |mode| ("liquid_alpha_consensus_mode", mode);
     let half = ("bonds_penalty", "32767");
-    assert_eq!(bonds(425, &[]), [slow, slow]);
-    assert_eq!(bonds(495, &[mode("current")]), [slow, slow]);
-    assert_eq!(bonds(495, &[mode("previous"), half]), [slow, fast]);
-    assert_eq!(bonds(495, &[]), [slow, fast], "the default is auto, and the full penalty");
-    assert_eq!(bonds(495, &[mode("auto"), half]), [slow, slow]);
+    assert_eq!(bonds(Runtime::FIRST, &[]), [slow, slow]);
+    assert_eq!(bonds(Runtime::LATEST, &[mode("current")]), [slow, slow]);
+    assert_eq!(bonds(Runtime::LATEST, &[mode("previous"), half]), [slow, fast]);
+    assert_eq!(bonds(Runtime::LATEST, &[]), [slow, fast], "the default is auto, and the full penalty");
+    assert_eq!(bonds(Runtime::LATEST, &[mode("auto"), half]), [slow, slow]);
 }
 
 #[test]

@@ -12,6 +12,7 @@ use crate::{
     ledger::{null, subnets::Pending},
     params::revisions::Revision,
     step::{StepEvent, step_observed},
+    testing::under,
 };
 use taonet_subnets::yuma::submission::WeightsPayload;
 
@@ -37,7 +38,7 @@ fn for_round(round: u64, mechanism: u8, commit: Vec<u8>) -> Call {
 /// A Null subnet with `count` neurons that are not immune.
 fn large(count: usize, values: &[(&str, &str)]) -> Bare {
     let values = [&[NULL, ("max_allowed_uids", "2500"), ("immunity_period", "0")], values].concat();
-    start(&with_neurons(genesis(495, &values), count))
+    start(&with_neurons(genesis(&values), count))
 }
 
 #[test]
@@ -118,7 +119,7 @@ fn the_miners_get_exactly_their_budget_and_the_bonds_stay() {
 /// The numbers are those of the public network's test.
 #[test]
 fn without_stake_miners_get_the_validators_alpha_and_roots_is_recycled() {
-    let mut genesis = genesis(495, &[NULL, ("tempo", "1"), ("subtoken_enabled", "false")]);
+    let mut genesis = genesis(&[NULL, ("tempo", "1"), ("subtoken_enabled", "false")]);
     genesis.root.stakes.clear();
     (genesis.subnets[0].stakes, genesis.subnets[0].started) = (Vec::new(), false);
     let mut chain = start(&genesis);
@@ -160,7 +161,7 @@ fn back_in_yuma_no_bond_to_a_replaced_neuron_counts() {
 
 #[test]
 fn a_null_epoch_comes_first_and_alone() {
-    let mut genesis = genesis(495, &[]);
+    let mut genesis = genesis(&[]);
     let mut second = GenesisSubnet { netuid: 2, ..genesis.subnets[0].clone() };
     second.params.insert(NULL.0.into(), ParamText(NULL.1.into()));
     genesis.subnets.extend([second, GenesisSubnet { netuid: 3, ..genesis.subnets[0].clone() }]);
@@ -255,9 +256,9 @@ fn a_dissolved_subnet_leaves_nothing_behind() {
 
 #[test]
 fn only_a_corrected_network_keeps_more_than_256_slots_at_least() {
-    let crowded = with_neurons(genesis(495, &[NULL, ("max_allowed_uids", "400")]), 300);
+    let crowded = with_neurons(genesis(&[NULL, ("max_allowed_uids", "400")]), 300);
     let found = [Revision::FIRST, Revision::LATEST].map(|revision| {
-        start(&crowded.clone().with_revision(revision)).call("//Alice", &set("min_allowed_uids", "257")).err()
+        start(&under(revision, crowded.clone())).call("//Alice", &set("min_allowed_uids", "257")).err()
     });
     assert_eq!(found, [Some(CallError::ValueNotInBounds), None]);
 }
@@ -265,7 +266,7 @@ fn only_a_corrected_network_keeps_more_than_256_slots_at_least() {
 #[test]
 fn the_first_revision_limits_a_row_too_and_exempts_nobody_from_the_permit() {
     let values = [NULL, ("max_allowed_uids", "2500"), ("mechanism_count", "2")];
-    let mut chain = start(&with_neurons(genesis(495, &values), 1_251).with_revision(Revision::FIRST));
+    let mut chain = start(&under(Revision::FIRST, with_neurons(genesis(&values), 1_251)));
     let row = |count: u16| weights(&Vec::from_iter((0..count).map(|uid| (uid, 1))));
     chain.refuses(LEADER, row(1_251), TooManyWeightsForNullMechanism);
     chain.succeeds(LEADER, row(1_250));

@@ -83,7 +83,7 @@ fn errors() {
 #[test]
 fn a_proof_lasts_a_minute() {
     for (slot_ms, blocks) in [(12_000, 5), (60_000, 5), (250, 240), (1, 256)] {
-        let mut genesis = genesis(495, &[EASY.as_slice(), &[("tempo", "0")]].concat());
+        let mut genesis = genesis(&[EASY.as_slice(), &[("tempo", "0")]].concat());
         genesis.timing.slot_ms = slot_ms;
         let mut chain = start(&genesis);
         assert_eq!(work::window(&chain.state), blocks);
@@ -116,7 +116,7 @@ fn one_way_stays_open_and_the_subnet_keeps_emitting() {
 /// The SDK works on the newest block, also if that block has a registration.
 #[test]
 fn the_mempool_takes_a_proof_on_its_head_from_a_coldkey_without_tao() {
-    let mut chain = MemoryChain::new(&genesis(495, &EASY)).expect("the genesis builds");
+    let mut chain = MemoryChain::new(&genesis(&EASY)).expect("the genesis builds");
     for hotkey in ["//new", "//newer"] {
         let (height, id) = (chain.head.height, chain.head.id);
         let forged = signed(&chain, COLDKEY, proof(height, Hash::ZERO, hotkey));

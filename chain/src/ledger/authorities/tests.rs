@@ -14,7 +14,7 @@ use crate::{
     },
     memory::MemoryChain,
     params::Param,
-    testing::{account, any_revision, dev_genesis_with, key, signed},
+    testing::{account, any_revision, key, signed, under},
     violations,
 };
 use proptest::prelude::*;
@@ -30,7 +30,7 @@ fn chain(consensus: ConsensusMode, params: &[(&str, u64)]) -> MemoryChain {
 }
 
 fn genesis(consensus: ConsensusMode, params: &[(&str, u64)]) -> Genesis {
-    let mut genesis = dev_genesis_with(DevOptions { consensus, ..DevOptions::default() });
+    let mut genesis = Genesis::dev(DevOptions { consensus, ..DevOptions::default() });
     genesis.params.extend(params.iter().map(|(name, value)| ((*name).to_owned(), ParamText::from(value))));
     genesis
 }
@@ -443,7 +443,7 @@ proptest! {
             ("max_missed_slots", 2),
             ("jail_burn_share", share),
         ]);
-        let mut chain = MemoryChain::new(&genesis.with_revision(revision)).expect("the preset builds");
+        let mut chain = MemoryChain::new(&under(revision, genesis)).expect("the preset builds");
         for action in actions {
             let is_last = chain.head.height + 1 == last_block(&chain);
             let draft = draft(&chain, &action);

@@ -272,7 +272,7 @@ fn a_dissolved_subnet_leaves_no_lock_behind() {
 
 #[test]
 fn the_newest_runtime_has_exact_sums_and_no_tiny_locks() {
-    let base = crate::testing::newest_chain().state;
+    let base = crate::testing::chain().state;
     let mut state = with_stake(&base);
     let (eve, val) = (account("//Eve"), account("//val-b"));
     assert_eq!(add(&mut state, NETUID, &eve, &val, alpha(99), 1), Err(CallError::AmountTooLow));
@@ -291,7 +291,7 @@ fn the_newest_runtime_has_exact_sums_and_no_tiny_locks() {
 
 #[test]
 fn locks_keep_the_conviction_that_they_had_for_a_former_owner_however_many_they_are() {
-    let base = crate::testing::newest_chain().state;
+    let base = crate::testing::chain().state;
     let owner = owner_hotkey(&base, NETUID).expect("an owner hotkey");
     let successor = account("//val-b");
 

@@ -1,4 +1,4 @@
-//! The emission of runtime 495 on a dev network: the gate, the split, the reservoir and the schedule.
+//! The emission on a dev network: the gate, the split, the reservoir and the schedule.
 
 use crate::{
     Call, CallError, Event, Genesis,
@@ -11,7 +11,7 @@ use crate::{
     params::{ParamId, revisions::Revision, runtimes::Runtime},
     state::{MemoryState, Overlay, StateRead},
     step::step,
-    testing::{account, block, call, chain_of_495, dev_genesis, dev_state, genesis_of_495},
+    testing::{account, block, call, chain_of, dev_genesis, dev_state, genesis_of, under},
     violations,
 };
 use taonet_subnets::{
@@ -34,7 +34,7 @@ fn with_reservoir(tao: u64, alpha: u64) -> Genesis {
 }
 
 fn of_subnet(values: &[(&str, &str)]) -> Genesis {
-    let mut genesis = genesis_of_495();
+    let mut genesis = dev_genesis();
     genesis.subnets[0].params.extend(values.iter().map(|(name, value)| ((*name).to_owned(), value.into())));
     genesis
 }
@@ -70,23 +70,23 @@ fn set_weights(state: &mut Overlay<'_>) {
 
 #[test]
 fn a_genesis_without_a_runtime_keeps_its_hash() {
-    let plain = dev_genesis();
-    assert_eq!(genesis_of_495().with_runtime(Runtime::FIRST).hash(), plain.hash());
-    assert_ne!(genesis_of_495().hash(), plain.hash());
+    let plain = genesis_of(425);
+    assert_eq!(genesis_of(495).with_runtime(Runtime::FIRST).hash(), plain.hash());
+    assert_ne!(genesis_of(495).hash(), plain.hash());
     let named = |line: &str| Genesis::from_toml(&format!("{line}\n{}", plain.to_toml()));
-    assert_eq!(named("runtime = 495").expect("a genesis").hash(), genesis_of_495().hash());
-    assert_eq!(Genesis::from_toml(&genesis_of_495().to_toml()).expect("a genesis").runtime().number, 495);
+    assert_eq!(named("runtime = 495").expect("a genesis").hash(), genesis_of(495).hash());
+    assert_eq!(Genesis::from_toml(&genesis_of(495).to_toml()).expect("a genesis").runtime().number, 495);
     let error = named("runtime = 430").and_then(|genesis| genesis.build().map(drop)).expect_err("unknown");
     assert!(error.to_string().contains("the runtimes are 425, 495"), "{error}");
 }
 
 #[test]
 fn a_genesis_refuses_what_a_call_would_refuse() {
-    let mut older = dev_genesis();
+    let mut older = genesis_of(425);
     with(&mut older, &[("emission_bar_rank", "2")]);
     let table = [
         (older, "runtime 425 does not have this parameter"),
-        (of_subnet(&[("split_burn", "30%")]), "miners less than 33 %"),
+        (of_subnet(&[("split_burn", "30%")]).with_runtime(Runtime::up_to(495)), "miners less than 33 %"),
         (of_subnet(&[("mechanism_count", "3"), ("max_allowed_uids", "64")]), "above max_mechanism_count"),
     ];
     for (genesis, says) in table {
@@ -97,13 +97,13 @@ fn a_genesis_refuses_what_a_call_would_refuse() {
 
 #[test]
 fn the_owners_cut_of_a_genesis_becomes_a_split() {
-    assert_eq!(emission::split(&chain_of_495().state, 1), Split::DEFAULT);
     assert_eq!(emission::split(&dev_state(), 1), Split::DEFAULT);
+    assert_eq!(emission::split(&chain_of(425).state, 1), Split::DEFAULT);
     assert_eq!(
         emission::split(&start(&of_subnet(&[("owner_cut_enabled", "false")])), 1),
         Split::with_owner_cut(0)
     );
-    let mut genesis = genesis_of_495();
+    let mut genesis = dev_genesis();
     with(&mut genesis, &[("subnet_owner_cut", "6553")]);
     assert_eq!(emission::split(&start(&genesis), 1), Split::with_owner_cut(6_553));
 }
@@ -126,16 +126,14 @@ fn errors_of_the_split() {
         (OWNER, slots(&[(4, 1), (3, 1)]), EmissionSlotsNotAscending),
         (OWNER, slots(&[(3, 1), (3, 1)]), EmissionSlotsNotAscending),
         (OWNER, slots(&[(3, 1), (6, 1)]), GammaEmissionTargetNotWhitelisted),
-        (OWNER, replace(1, [17, 17, 0, 30]), BurnRecycleEmissionAboveMaximum),
         (OWNER, replace(1, [0, 0, 34, 30]), OwnerEmissionAboveMaximum),
         (OWNER, replace(1, [0, 0, 0, 51]), ValidatorEmissionAboveMaximum),
-        (OWNER, replace(1, [0, 0, 18, 50]), MinerEmissionBelowMinimum),
         (OWNER, change(&[0], &[1]), EmissionWeightsDoNotSumToOne),
         (OWNER, replace(1, [0, 0, 18, 0]), ValidatorEmissionTooLowToPreserveRoot),
         (OWNER, set(None, ParamId::subnet_owner_cut, 0), Deprecated),
         (OWNER, set(Some(1), ParamId::owner_cut_enabled, 0), Deprecated),
     ];
-    let base = chain_of_495().state;
+    let base = dev_state();
     for (signer, failing, error) in table {
         let mut state = Overlay::new(&base);
         assert_eq!(call(&mut state, 1, signer, &failing), Err(error), "{failing:?}");
@@ -145,13 +143,13 @@ fn errors_of_the_split() {
         assert!(call(&mut Overlay::new(&base), 1, OWNER, &alone).is_err(), "{alone:?}");
     }
     for newer in [replace(1, [0, 0, 10, 45]), change(&[], &[]), set(None, ParamId::emission_bar_rank, 1)] {
-        assert_eq!(call(&mut Overlay::new(&dev_state()), 1, OWNER, &newer), Err(NeedsNewerRuntime));
+        assert_eq!(call(&mut Overlay::new(&chain_of(425).state), 1, OWNER, &newer), Err(NeedsNewerRuntime));
     }
 }
 
 #[test]
 fn one_call_keeps_the_other_slots_and_one_clears_them() {
-    let base = chain_of_495().state;
+    let base = dev_state();
     let mut state = Overlay::new(&base);
     let [_, _, owner, validator, miner] = Split::DEFAULT.parts();
     let moved = Call::SetEmissionWeights { netuid: 1, uids: vec![2, 0], values: vec![owner - 7, 7] };
@@ -167,7 +165,7 @@ fn one_call_keeps_the_other_slots_and_one_clears_them() {
 
 #[test]
 fn an_owner_waits_between_two_splits() {
-    let mut genesis = genesis_of_495();
+    let mut genesis = dev_genesis();
     genesis.sudo = account("//Eve");
     let base = start(&genesis);
     let mut state = Overlay::new(&base);
@@ -180,7 +178,7 @@ fn an_owner_waits_between_two_splits() {
 
 #[test]
 fn a_block_is_divided_by_the_split() {
-    let base = chain_of_495().state;
+    let base = dev_state();
     let mut state = Overlay::new(&base);
     call(&mut state, 0, OWNER, &replace(1, [10, 5, 15, 30])).expect("a split");
     let before = subnet(&state, 1);
@@ -240,7 +238,7 @@ fn miners_get_their_budget_from_yuma() {
 
 /// The budgets are those of a tempo of 360 blocks.
 #[test]
-fn an_epoch_with_the_default_split_rounds_as_under_425() {
+fn under_495_an_epoch_with_the_default_split_rounds_as_under_425() {
     let paid = |genesis: Genesis, validator: u64| {
         let base = start(&genesis);
         let mut state = Overlay::new(&base);
@@ -251,15 +249,15 @@ fn an_epoch_with_the_default_split_rounds_as_under_425() {
         let earnings = epochs::with_budgets(&mut state, 1, &pending, run);
         (earnings.iter().map(|one| one.incentive.units()).sum::<u64>(), earnings, epochs::emission(&state, 1))
     };
-    let rounded = paid(genesis_of_495(), 147_600_823_503);
-    assert_eq!(rounded, paid(dev_genesis(), 147_600_823_503));
+    let rounded = paid(genesis_of(495), 147_600_823_503);
+    assert_eq!(rounded, paid(genesis_of(425), 147_600_823_503));
     assert!(rounded.0 < 147_600_823_680, "{rounded:?}");
     let exact = [
-        paid(genesis_of_495().with_revision("2".parse().expect("a revision")), 147_600_823_503),
-        paid(of_subnet(&[("split_owner", "10%")]), 147_600_823_503),
+        paid(genesis_of(495).with_revision("2".parse().expect("a revision")), 147_600_823_503),
+        paid(of_subnet(&[("split_owner", "10%")]).with_runtime(Runtime::up_to(495)), 147_600_823_503),
         // Root's part was recycled, or the split was another during a part of the tempo.
-        paid(genesis_of_495(), 120_000_000_000),
-        paid(genesis_of_495(), 180_000_000_000),
+        paid(genesis_of(495), 120_000_000_000),
+        paid(genesis_of(495), 180_000_000_000),
     ];
     assert_eq!(exact.map(|(mined, ..)| mined), [147_600_823_680; 4]);
 }
@@ -273,7 +271,7 @@ fn a_pool_without_an_injection_is_reweighed() {
         let pool = &mut genesis.subnets[0];
         (pool.tao, pool.alpha) = (Tao::new(1_336_921_386_971), Alpha::new(118_082_284_240_489));
         pool.history.get_or_insert_default().quote_weight = 499_999_992_362_835_860;
-        let base = start(&genesis.with_revision(revision.parse().expect("a revision")));
+        let base = start(&under(revision.parse().expect("a revision"), genesis));
         let mut state = Overlay::new(&base);
         step(&mut state, &block(1));
         assert_eq!(subnet(&state, 1).pool.quote_weight.quote(), after, "{revision}");
@@ -282,7 +280,7 @@ fn a_pool_without_an_injection_is_reweighed() {
 
 #[test]
 fn all_cuts_of_the_owner_count_against_the_refund() {
-    let base = chain_of_495().state;
+    let base = dev_state();
     let refund = |cut: u64| {
         let mut state = Overlay::new(&base);
         call(&mut state, 5, "//Eve", &Call::RegisterNetwork { hotkey: account("//new") }).expect("created");
@@ -303,7 +301,7 @@ fn all_cuts_of_the_owner_count_against_the_refund() {
 
 #[test]
 fn the_gate_shares_the_tao_and_keeps_its_bar() {
-    let mut genesis = genesis_of_495();
+    let mut genesis = dev_genesis();
     with(&mut genesis, &[("subnet_moving_alpha", "0")]);
     let second =
         GenesisSubnet { netuid: 2, neurons: Vec::new(), stakes: Vec::new(), ..genesis.subnets[0].clone() };
@@ -350,7 +348,7 @@ fn a_reservoir_enters_the_pool_or_is_paid_out() {
 fn the_stored_root_proportion_counts_a_reservoir_once_that_is_corrected() {
     // Root weighs 5,268 alpha. The subnet has 20,000, and a million that do not fit its pool.
     for (revision, thousandths) in [(Revision::FIRST, 208), (Revision::LATEST, 5)] {
-        let base = start(&with_reservoir(0, 1_000_000_000_000_000).with_revision(revision));
+        let base = start(&under(revision, with_reservoir(0, 1_000_000_000_000_000)));
         let mut state = Overlay::new(&base);
         step(&mut state, &block(1));
         assert_eq!((subnet(&state, 1).root_proportion.to_bits() * 1_000) >> 32, thousandths);
@@ -372,8 +370,8 @@ fn setting_the_same_tempo_again_does_not_put_an_epoch_off() {
         }
         ran
     };
-    assert_eq!(epochs(dev_state()), [0u64; 0]);
-    assert_eq!(epochs(chain_of_495().state), [21, 42]);
+    assert_eq!(epochs(chain_of(425).state), [0u64; 0]);
+    assert_eq!(epochs(dev_state()), [21, 42]);
 }
 
 #[test]
@@ -397,7 +395,7 @@ fn governance_sets_how_many_mechanisms_there_can_be() {
 
 #[test]
 fn the_bar_avoids_an_overflow_only_with_fewer_than_100_subnets() {
-    let base = chain_of_495().state;
+    let base = dev_state();
     let tiny = U64F64::from_ratio(1u64, 1_000_000_000u64);
 
     let bars = [99, 100].map(|count| {

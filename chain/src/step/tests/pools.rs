@@ -10,7 +10,7 @@ use crate::{
     params::{ParamId, rules::Share, runtimes::Runtime},
     state::{MemoryState, Overlay, StateRead},
     step::{StepEvent, step, step_observed},
-    testing::{account, block, call, genesis_of_495, newest_genesis},
+    testing::{account, block, call, dev_genesis, genesis_of},
     violations,
 };
 use taonet_subnets::{
@@ -36,23 +36,23 @@ fn observed(state: &mut Overlay<'_>, number: u64) -> Vec<StepEvent> {
 #[test]
 fn prices_alone_share_the_tao_unless_the_genesis_names_a_rule() {
     let rule = |genesis, values| Share::from_number(params::network(&start(genesis, values)).share_rule);
-    assert_eq!(rule(newest_genesis(), &[]), Share::Price);
-    assert_eq!(rule(newest_genesis(), &[("share_rule", "price_and_miners")]), Share::PriceAndMiners);
-    assert_eq!(rule(genesis_of_495(), &[]), Share::PriceAndMiners);
+    assert_eq!(rule(dev_genesis(), &[]), Share::Price);
+    assert_eq!(rule(dev_genesis(), &[("share_rule", "price_and_miners")]), Share::PriceAndMiners);
+    assert_eq!(rule(genesis_of(495), &[]), Share::PriceAndMiners);
 }
 
 #[test]
 fn only_the_newest_runtime_has_mainnets_discount() {
     let of = |genesis: Genesis| maturity::discounting(&start(genesis.with_live_settings(), &[]));
-    assert_eq!(of(newest_genesis()).lambda, U64F64::ONE);
-    assert_eq!(of(newest_genesis()).half_depth, Tao::whole(1_000));
-    assert_eq!(of(genesis_of_495()), Default::default());
+    assert_eq!(of(dev_genesis()).lambda, U64F64::ONE);
+    assert_eq!(of(dev_genesis()).half_depth, Tao::whole(1_000));
+    assert_eq!(of(genesis_of(495)), Default::default());
     assert!(!Runtime::up_to(495).has(ParamId::pool_liquidity_tax_bps));
 }
 
 #[test]
 fn a_purchase_is_immature_until_a_sale_or_a_burn_takes_it_back() {
-    let base = start(newest_genesis(), &[("flow_price_maturity_lambda", "1.0")]);
+    let base = start(dev_genesis(), &[("flow_price_maturity_lambda", "1.0")]);
     let mut state = Overlay::new(&base);
     let immature = |state: &dyn StateRead| maturity::immature(state, 1).at(1).to_u64();
     let hotkey = account("//val-b");
@@ -81,7 +81,7 @@ fn a_purchase_is_immature_until_a_sale_or_a_burn_takes_it_back() {
 #[test]
 fn the_tax_is_burned_or_recycled_and_reported_at_the_epoch() {
     for (mode, is_burned) in [("burn", true), ("recycle", false)] {
-        let base = start(newest_genesis(), &[("pool_liquidity_tax_bps", "5000"), ("tao_removal_mode", mode)]);
+        let base = start(dev_genesis(), &[("pool_liquidity_tax_bps", "5000"), ("tao_removal_mode", mode)]);
         let mut state = Overlay::new(&base);
         let mut issued = issuance::issuance(&state).total;
         let mut destroyed = Tao::ZERO;
@@ -119,7 +119,7 @@ fn the_tax_is_burned_or_recycled_and_reported_at_the_epoch() {
 
 #[test]
 fn the_moving_price_of_a_closed_subnet_moves_only_under_the_newest_runtime() {
-    for (mut genesis, moves) in [(newest_genesis(), true), (genesis_of_495(), false)] {
+    for (mut genesis, moves) in [(dev_genesis(), true), (genesis_of(495), false)] {
         genesis.subnets[0].params.insert("registration_allowed".to_owned(), false.into());
         let base = start(genesis, &[("subnet_moving_alpha", "0.5")]);
         let mut state = Overlay::new(&base);

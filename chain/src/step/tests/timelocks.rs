@@ -20,7 +20,7 @@ use crate::{
     memory::MemoryChain,
     params::{ParamId, revisions::Revision},
     query,
-    testing::{account, chain, chain_of, change, extrinsic, signed},
+    testing::{account, chain, chain_of_revision, change, extrinsic, signed},
     violations,
 };
 use std::assert_matches;
@@ -61,7 +61,7 @@ fn hidden() -> MemoryChain {
 }
 
 fn hidden_under(revision: Revision) -> MemoryChain {
-    let mut chain = chain_of(revision);
+    let mut chain = chain_of_revision(revision);
     let param = ParamId::commit_reveal_enabled;
     send(&mut chain, "//Alice", Call::SetParam { netuid: Some(NETUID), param, value: 1 });
     go_to(&mut chain, 4);

@@ -92,7 +92,6 @@ struct Recorder {
 impl Recorder {
     fn new(script: &Script) -> Result<Recorder, Violation> {
         let mut options = Options::calm(script.nodes).link(LINK);
-        options.genesis = options.genesis.with_revision(Revision::LATEST);
         options.genesis.timestamp_ms = START_MS + FIRST_SLOT_MS - options.genesis.timing.slot_ms;
         options.trace = usize::MAX;
 

@@ -65,9 +65,7 @@ impl SingleNode {
 
     /// The first authority of a network with this many authorities. A sole authority decides blocks by itself.
     fn new(authorities: u16) -> SingleNode {
-        SingleNode::of(
-            Genesis::dev(DevOptions { authorities, ..DevOptions::default() }).with_newest_revision(),
-        )
+        SingleNode::of(Genesis::dev(DevOptions { authorities, ..DevOptions::default() }))
     }
 
     fn step(&mut self, incoming: Incoming) {
@@ -235,8 +233,7 @@ fn mined_blocks_are_a_slot_apart_and_the_clock_goes_with_them() {
 #[test]
 fn mining_crosses_elections_as_long_as_its_keys_are_a_quorum() {
     const ERA: u64 = 10;
-    let mut genesis = Genesis::dev(DevOptions { consensus: ConsensusMode::Stake, ..DevOptions::default() })
-        .with_newest_revision();
+    let mut genesis = Genesis::dev(DevOptions { consensus: ConsensusMode::Stake, ..DevOptions::default() });
     genesis.params.insert("era_length".into(), ParamText::from(ERA));
     let network = Network { genesis: genesis.hash(), branch: 0 };
     let mut solo = SingleNode::of(genesis);
@@ -315,7 +312,7 @@ fn mining_needs_paused_block_production() {
     assert_eq!(solo.mine(), Err(Error::NoQuorum), "half is not a quorum");
     solo.keys = all;
     assert_eq!(solo.mine(), Ok(()));
-    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let mut genesis = Genesis::dev(DevOptions::default());
     genesis.dev = false;
     let mut other = SingleNode::of(genesis);
     other.hold();

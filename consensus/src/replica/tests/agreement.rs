@@ -166,7 +166,7 @@ fn only_decoding_spares_an_ethereum_transaction_the_signature_check() {
         ..Default::default()
     };
     let raw = contracts::sign([1; 32], 0, message).expect("a key");
-    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let mut genesis = Genesis::dev(DevOptions::default());
     let decode =
         |network, limits: &_| VerifiedTransaction::from_ethereum(network, limits, &raw).expect("valid");
     let for_another_network = decode(Hash::ZERO, &genesis.limits);

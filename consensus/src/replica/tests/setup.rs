@@ -21,7 +21,7 @@ impl Setup {
     /// The first of four authorities at block 0, with its whole log.
     pub(super) fn voting() -> Setup {
         Setup {
-            genesis: Genesis::dev(DevOptions::default()).with_newest_revision(),
+            genesis: Genesis::dev(DevOptions::default()),
             me: 0,
             branch: 0,
             blocks: 0,

@@ -17,7 +17,7 @@ fn new_to_branch() -> Setup {
 
 /// The only authority of its network, without its log.
 fn alone() -> Setup {
-    let genesis = Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }).with_newest_revision();
+    let genesis = Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() });
     Setup { genesis, ..Setup::lost() }
 }
 

@@ -55,10 +55,7 @@ fn a_node_behind_all_blocks_gets_a_snapshot_and_then_the_later_blocks() {
 #[test]
 fn a_network_that_continues_another_one_gives_snapshots_too() {
     const HEIGHT: u64 = 8_000_000;
-    let mut chain = Chain::of(
-        Genesis { height: HEIGHT, ..Genesis::dev(DevOptions::default()).with_newest_revision() },
-        HISTORY,
-    );
+    let mut chain = Chain::of(Genesis { height: HEIGHT, ..Genesis::dev(DevOptions::default()) }, HISTORY);
     chain.extend(39);
     chain.replace_authorities(&[3, 4, 5, 6]);
     chain.extend(90);

@@ -27,8 +27,7 @@ fn key(uri: &str) -> Keypair {
 
 /// A dev chain after two epochs, with the weights of two validators.
 fn chain() -> MemoryChain {
-    let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())
-        .expect("the preset builds");
+    let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds");
     let genesis = chain.genesis();
     let signed = |signer: &str, call| {
         let (signer, tip) = (key(signer), Tao::ZERO);
@@ -261,8 +260,7 @@ fn wrong_requests_are_errors_that_say_what_to_do() {
 
 #[test]
 fn collateral_is_not_available_to_unstake() {
-    let mut genesis =
-        Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(Runtime::LATEST);
+    let mut genesis = Genesis::dev(DevOptions::default());
     genesis.subnets[0].params.insert("collateral_lock_share".to_owned(), 40_000.into());
     let mut chain = MemoryChain::new(&genesis).expect("it builds");
     let (signer, genesis) = (key("//Two").account(), chain.genesis());

@@ -43,7 +43,7 @@ fn call(chain: &mut MemoryChain, signer: &str, call: Call) {
 
 /// A network with two subnets. Two epochs have run, and the third is due in five blocks.
 fn original() -> MemoryChain {
-    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let mut genesis = Genesis::dev(DevOptions::default());
     // The hash of a block decides who claims root dividends, and the blocks of a fork have other hashes.
     genesis.params.insert("num_root_claims".to_owned(), 0.into());
     genesis.params.insert("pending_childkey_cooldown".to_owned(), 0.into());
@@ -136,11 +136,8 @@ fn the_next_epochs_of_a_fork_pay_the_same() {
 /// A network with mainnet's settings, in which every rule since runtime 425 has left some state. Subnet 1 is below the
 /// gate's bar, and has three mechanisms, a split, collateral and baskets.
 fn newer(runtime: &Runtime, consensus: &str) -> MemoryChain {
-    let mut genesis = Genesis::dev(DevOptions::default())
-        .with_newest_revision()
-        .with_runtime(runtime)
-        .with_live_settings()
-        .for_new_network();
+    let mut genesis =
+        Genesis::dev(DevOptions::default()).with_runtime(runtime).with_live_settings().for_new_network();
     genesis.params.insert("emission_bar_rank".to_owned(), 1.into());
     let mut second = genesis.subnets[0].clone();
     (second.netuid, second.tao) = (2, Tao::whole(9_000));
@@ -370,7 +367,7 @@ fn a_fork_copies_every_parameter_that_has_a_storage_item() {
 
     for param in Param::all().filter(|param| param.storage_item().is_some() && param.min < param.max) {
         let runtime = Runtime::ALL.iter().find(|runtime| runtime.has(param.id)).expect("a runtime has it");
-        let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(runtime);
+        let mut genesis = Genesis::dev(DevOptions::default()).with_runtime(runtime);
         let value = if param.new > param.min { param.new - 1 } else { param.new + 1 };
         let netuid = (param.scope != Scope::Network).then_some(NETUID);
         let params = if netuid.is_some() { &mut genesis.subnets[0].params } else { &mut genesis.params };

@@ -60,7 +60,7 @@ async fn node(has_token: bool, allows_all_origins: bool) -> (TempDir, Handle, [S
 }
 
 fn dev_genesis() -> Genesis {
-    Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }).with_newest_revision()
+    Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() })
 }
 
 async fn node_of(
@@ -297,8 +297,7 @@ async fn the_metadata_needs_a_reader_like_other_long_answers() {
 
 #[test]
 fn reading_ends_when_the_values_are_too_long_for_an_answer() {
-    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())
-        .expect("the preset builds");
+    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds");
     let (state, hash) = (&chain.state, chain.head.id);
     let state = BlockState { state, height: 0, hash, timestamp_ms: 0, slot_ms: 250, executed: &|| None };
     let at = super::blocks::At { state, events: &|_, _| None, earlier: &|_, _, _| None };

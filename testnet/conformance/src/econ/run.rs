@@ -79,7 +79,7 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Fallible 
     }
     let last = steps.last().ok_or("no steps")?.block;
 
-    // A network with only the root subnet.
+    // A network with only the root subnet, under the runtime of the vectors.
     let genesis = Genesis::mainnet(MainnetOptions {
         id: "run".to_owned(),
         // Operations that name no origin come from this account.
@@ -87,7 +87,7 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Fallible 
         authorities: vec![account(AUTHOR)],
         accounts: Vec::new(),
     })
-    .with_newest_revision();
+    .with_runtime(Runtime::FIRST);
     let mut state = MemoryChain::new(&genesis)?.state;
     let mut run_state = RunState::default();
     let mut steps = steps.into_iter().peekable();

@@ -99,7 +99,7 @@ struct Net {
 impl Net {
     /// If `halves` is set, the subnet's alpha halves after about 20 blocks.
     fn new(runtime: &Runtime, halves: bool) -> Net {
-        let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(runtime);
+        let mut genesis = Genesis::dev(DevOptions::default()).with_runtime(runtime);
         let waits = "pending_childkey_cooldown set_children_rate_limit tx_delegate_take_rate_limit tx_rate_limit \
                      hotkey_swap_interval";
         genesis.params.extend(waits.split(' ').map(|name| (name.to_owned(), 0.into())));

@@ -93,7 +93,7 @@ fn both_runs_are_equally_long_whatever_the_tempo() {
 
 #[test]
 fn a_fork_runs_its_epochs_in_both_variants() {
-    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let genesis = Genesis::dev(DevOptions::default());
     let variants = changing(&["subnet_owner_cut=0"]);
     let comparison = fork(&genesis, 1, 2, &variants, &mut |_, _| {}).expect("two runs");
     assert_eq!(comparison.blocks, 40);

@@ -50,10 +50,8 @@ impl Net {
     async fn public() -> (Net, Handle) {
         let home = Home::new();
         let folder = home.0.path();
-        let genesis = Genesis {
-            dev: false,
-            ..Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }).with_newest_revision()
-        };
+        let genesis =
+            Genesis { dev: false, ..Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }) };
         fs::write(folder.join("genesis.toml"), genesis.to_toml()).expect("a genesis");
         secrets::save_key(&folder.join("key"), &Keypair::from_uri("//Bob").expect("a key")).expect("a file");
         let mut settings = Settings { name: "n0".into(), ..Settings::default() };

@@ -7,6 +7,8 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Command},
 };
+use taonet_chain::{DevOptions, Genesis, params::runtimes::Runtime};
+use taonet_node::store::{History, RocksStore};
 
 /// A running small node. Dropping it kills the process.
 struct SmallNode {
@@ -81,6 +83,19 @@ fn four_small_nodes_agree_on_blocks_and_pay_an_epoch() {
     let height = small[0].lines().iter().filter(|line| line.starts_with("block ")).count() as u64;
     let roots = Vec::from_iter(small.iter_mut().map(|node| node.root_at(height)));
     assert!(roots.iter().all(|root| *root == roots[0]), "{roots:?}");
+}
+
+#[test]
+fn a_small_node_opens_its_own_folder_and_one_of_0_13_0() {
+    let home = Home::new();
+    let revision = "5".parse().expect("a revision");
+    let genesis = Genesis::dev(DevOptions::default()).with_runtime(Runtime::FIRST).with_revision(revision);
+    fs::create_dir(home.0.path().join("old")).expect("a folder");
+    RocksStore::open(&home.0.path().join("old/db"), &genesis, History::Archive).expect("a database");
+
+    for name in ["new", "new", "old"] {
+        SmallNode::start(&home, name, &["--authority", "0"]).wait_for("listening on ");
+    }
 }
 
 #[test]

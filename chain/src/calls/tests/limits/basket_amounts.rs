@@ -6,7 +6,7 @@ use taonet_subnets::pool::Pool;
 
 /// Subnet 1 has a fixed price of 1, so that a holding has an exact value.
 fn with_fixed_price() -> Bare {
-    let mut chain = network(495, "");
+    let mut chain = network("");
     chain.with_subnet(|subnet| subnet.pool = Pool::stable(subnet.pool.tao, subnet.pool.alpha));
     chain
 }
@@ -70,7 +70,7 @@ fn what_a_claim_leaves_as_dust() {
 
 #[test]
 fn a_worthless_basket_starts_anew_with_100_rao_per_old_share() {
-    let mut chain = network(495, "min_stake=1");
+    let mut chain = network("min_stake=1");
     fill_basket(&mut chain, 0, 0, 1_000);
     chain.limit([100_000, 99_999], AmountTooLow, |chain, rao| {
         chain.call("//Bob", &Call::StakeIntoBasket { hotkey: account("//val-b"), amount: Tao::new(rao) })
@@ -95,7 +95,7 @@ fn a_basket_without_shares_sells_new_ones_but_earns_nothing_with_its_cash() {
 fn only_a_basket_that_owes_a_share_counts_as_a_hotkey_of_the_holder() {
     let hotkey = account("//val-b");
     let coldkey = account("//Eve");
-    let mut chain = network(495, "");
+    let mut chain = network("");
     chain.change(|state| baskets::put(state, &hotkey, &Basket { shares: 1_000, ..Basket::default() }));
     chain.with_hotkeys("//Eve", 0..512);
     assert!(baskets::hotkeys_of(&chain.state, &coldkey).is_empty());

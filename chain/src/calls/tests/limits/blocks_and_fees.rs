@@ -70,7 +70,7 @@ fn transactions_fill_a_block_exactly_and_free_ones_half_of_it() {
 
 #[test]
 fn the_cost_and_the_fee_of_a_transaction() {
-    let chain = network(425, "");
+    let chain = network("");
     let cost = body_of(&chain, "//Bob", pay("//Eve", 0)).cost();
 
     chain.limit([cost, cost - 1], "TooMuchForABlock", |chain, most| {
@@ -83,7 +83,7 @@ fn the_cost_and_the_fee_of_a_transaction() {
 
 #[test]
 fn a_fee_that_stake_may_pay() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     let unstake = || unstake_from_val_b(ROOT, 1);
     let fee = fee_of(&chain, unstake());
 
@@ -111,7 +111,7 @@ fn a_fee_that_stake_may_pay() {
 fn too_many_entries_are_blamed_on_the_tightest_limit() {
     // This call costs one more unit for each of the three subnets.
     let associate = Call::TryAssociateHotkey { hotkey: account("//Bob") };
-    let mut chain = network(425, "");
+    let mut chain = network("");
     chain.ok("//Bob", guard(UNIT));
     let body = body_of(&chain, "//Bob", associate);
     let fee_with = |units: u64| 500 * (body.cost() + units);
@@ -130,7 +130,7 @@ fn too_many_entries_are_blamed_on_the_tightest_limit() {
 
 #[test]
 fn tips_in_safe_mode_and_during_a_coldkey_swap() {
-    let mut chain = network(425, "coldkey_swap_delay=0 coldkey_swap_reannounce_delay=0");
+    let mut chain = network("coldkey_swap_delay=0 coldkey_swap_reannounce_delay=0");
     chain.limit([UNIT, UNIT + 1], "TipTooHigh", |chain, tip| {
         chain.ok("//Alice", Call::EnterSafeMode);
         offer(chain, "//Bob", Call::RemoveProxies, tip)
@@ -148,7 +148,7 @@ fn tips_in_safe_mode_and_during_a_coldkey_swap() {
 
 #[test]
 fn a_guard() {
-    let mut chain = network(425, "guard_period=24 coldkey_swap_delay=10");
+    let mut chain = network("guard_period=24 coldkey_swap_delay=10");
     let send = |chain: &mut Bare, rao| chain.call("//Bob", &pay("//Eve", rao));
     chain.limit([UNIT, UNIT - 1], InvalidGuard, |chain, rao| chain.call("//Bob", &guard(rao)));
 
@@ -165,7 +165,7 @@ fn a_guard() {
 #[test]
 fn a_guard_stores_one_sum_per_hour_and_at_most_25() {
     let coldkey = account("//Bob");
-    let mut chain = network(425, "guard_period=24");
+    let mut chain = network("guard_period=24");
     chain.ok("//Bob", guard(UNIT));
     let size = |chain: &Bare| {
         borsh::to_vec(&guards::guard(&chain.state, &coldkey, 1)).expect("encoding succeeds").len()
@@ -186,7 +186,7 @@ fn a_guard_stores_one_sum_per_hour_and_at_most_25() {
 
 #[test]
 fn the_entries_that_a_call_pays_for() {
-    let mut chain = network(425, "nominator_min_required_stake=7");
+    let mut chain = network("nominator_min_required_stake=7");
     let count = |chain: &Bare, origin: AccountId, call: Call| {
         crate::calls::count_entries(&chain.state, &chain.block, &origin, &call, u64::MAX).expect("no limit")
     };
@@ -252,7 +252,7 @@ fn a_block_checks_fees_in_stake_for_at_most_its_own_cost() {
 
 #[test]
 fn a_transaction_is_valid_at_its_first_and_its_last_height() {
-    let chain = network(425, "");
+    let chain = network("");
     let body = Body { valid_from: 5, valid_until: 9, ..body_of(&chain, "//Bob", pay("//Eve", 1)) };
     let transaction = Transaction::sign(&key("//Bob"), body);
 
@@ -263,7 +263,7 @@ fn a_transaction_is_valid_at_its_first_and_its_last_height() {
 
 #[test]
 fn a_dissolution_pays_for_the_entries_of_its_subnet() {
-    let chain = network(425, "subnet_limit=2 network_immunity_period=0");
+    let chain = network("subnet_limit=2 network_immunity_period=0");
     for call in [Call::DissolveNetwork { netuid: 1 }, Call::RegisterNetwork { hotkey: account("//new") }] {
         let [before, after] = chain.each([0, UNIT], |chain, stake| {
             chain.with_stake(1, "//val-b", "//Bob", stake).with_stake(2, "//val-b", "//Bob", stake);
@@ -281,7 +281,7 @@ fn cost_of(count: impl FnOnce(&mut CostMeter)) -> u64 {
 
 #[test]
 fn a_dissolution_pays_for_the_sales_of_at_most_128_baskets() {
-    let costs = network(495, "").each([127, 128, 129], |chain, baskets| {
+    let costs = network("").each([127, 128, 129], |chain, baskets| {
         chain.fill(0..baskets, |state, hotkey| stakes::increase(state, 1, hotkey, &ESCROW, Alpha::whole(1)));
         cost_of(|meter| count_sales(&chain.state, 1, meter))
     });
@@ -290,7 +290,7 @@ fn a_dissolution_pays_for_the_sales_of_at_most_128_baskets() {
 
 #[test]
 fn the_fixed_cost_of_a_seat_on_root_covers_12_subnets() {
-    let costs = network(495, "").each([12, 13], |chain, count| {
+    let costs = network("").each([12, 13], |chain, count| {
         let subnet = subnets::subnet(&chain.state, 1).expect("the subnet exists");
         for netuid in 3..count {
             chain.change(|state| subnets::put_subnet(state, netuid, &subnet));
@@ -303,7 +303,7 @@ fn the_fixed_cost_of_a_seat_on_root_covers_12_subnets() {
 #[test]
 fn a_call_reads_256_dividends_of_all_its_hotkeys_at_no_extra_cost() {
     let hotkeys = ["//val-b", "//val-c"].map(account);
-    let costs = network(425, "").each([256, 257], |chain, count| {
+    let costs = network("").each([256, 257], |chain, count| {
         for (netuid, hotkey) in (1..=count).zip(hotkeys.iter().cycle()) {
             chain.change(|state| claims::credit(state, netuid, hotkey, Alpha::whole(7)));
         }

@@ -35,7 +35,7 @@ const CASES: &[(&str, AddEntry)] = &[
 
 #[test]
 fn a_slow_dissolution_removes_1_000_entries_of_a_table_in_each_block() {
-    let mut base = network(425, "");
+    let mut base = network("");
     base.with_limits(|limits| limits.block_cost = 100);
 
     // New root stake gets a watermark on each subnet that has paid dividends to its hotkey.

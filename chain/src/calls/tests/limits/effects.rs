@@ -8,8 +8,12 @@ use crate::{
 };
 
 /// `//val-b`, which has UID 1, and its coldkey `//Ferdie` have entries in most tables.
-fn busy(runtime: u32) -> Bare {
-    let mut chain = network(runtime, "commit_reveal_enabled=1");
+fn busy() -> Bare {
+    busy_under(Runtime::LATEST)
+}
+
+fn busy_under(runtime: &Runtime) -> Bare {
+    let mut chain = network_of(runtime.number.into(), "commit_reveal_enabled=1");
     let hotkey = account("//val-b");
     let netuid = 1;
     let axon = crate::AxonInfo { version: 1, ip: 7, port: 80, ip_type: 4, protocol: 4 };
@@ -74,39 +78,51 @@ fn tables_with(chain: &Bare, uri: &str) -> BTreeSet<&'static str> {
 
 #[test]
 fn a_swapped_hotkey_leaves_only_its_lineage() {
-    // Under runtime 495, the coldkey that holds the baskets keeps the old hotkey in its list.
-    for (runtime, left) in [(425, "HOTKEY_LINEAGE"), (495, "HOTKEY_LINEAGE STAKING")] {
-        let mut chain = busy(runtime);
+    for runtime in &Runtime::ALL {
+        // The coldkey that holds the baskets keeps the old hotkey in its list.
+        let left = if runtime.baskets { "HOTKEY_LINEAGE STAKING" } else { "HOTKEY_LINEAGE" };
+        let mut chain = busy_under(runtime);
         let before = tables_with(&chain, "//val-b");
         chain.must("//Ferdie", swap_hotkey("//val-b", "//new"));
 
-        assert_eq!(Vec::from_iter(tables_with(&chain, "//val-b")).join(" "), left, "{runtime}");
-        assert_eq!(Vec::from_iter(&before - &tables_with(&chain, "//new")), ["CANDIDATES"], "{runtime}");
+        assert_eq!(Vec::from_iter(tables_with(&chain, "//val-b")).join(" "), left, "{}", runtime.number);
+        assert_eq!(
+            Vec::from_iter(&before - &tables_with(&chain, "//new")),
+            ["CANDIDATES"],
+            "{}",
+            runtime.number
+        );
     }
 }
 
 #[test]
 fn a_swapped_coldkey_leaves_only_its_lineage() {
-    for runtime in [425, 495] {
-        let mut chain = busy(runtime);
+    for runtime in &Runtime::ALL {
+        let mut chain = busy_under(runtime);
         let before = tables_with(&chain, "//Ferdie");
         chain.must(
             "//Alice",
             Call::SwapColdkey { old_coldkey: account("//Ferdie"), new_coldkey: account("//new") },
         );
 
-        assert_eq!(Vec::from_iter(tables_with(&chain, "//Ferdie")), ["COLDKEY_LINEAGE"], "{runtime}");
+        assert_eq!(
+            Vec::from_iter(tables_with(&chain, "//Ferdie")),
+            ["COLDKEY_LINEAGE"],
+            "{}",
+            runtime.number
+        );
         assert_eq!(
             Vec::from_iter(&before - &tables_with(&chain, "//new")),
             ["GUARDS", "GUARD_PRICES"],
-            "{runtime}"
+            "{}",
+            runtime.number
         );
     }
 }
 
 #[test]
 fn a_deregistered_hotkey_loses_its_addresses_and_commitments() {
-    let mut chain = busy(495);
+    let mut chain = busy();
     let before = tables_with(&chain, "//val-b");
     chain.must("//Eve", Call::DevRegisterAt { netuid: 1, uid: 1, hotkey: account("//new") });
 
@@ -119,8 +135,8 @@ fn a_deregistered_hotkey_loses_its_addresses_and_commitments() {
 
 #[test]
 fn a_dissolved_subnet_leaves_no_entries_whether_it_takes_one_block_or_several() {
-    for runtime in [425, 495] {
-        let are_slow = busy(runtime).each([250_000, 100], |chain, cost| {
+    for runtime in &Runtime::ALL {
+        let are_slow = busy_under(runtime).each([250_000, 100], |chain, cost| {
             chain.with_limits(|limits| limits.block_cost = cost);
             chain.must("//Alice", Call::DissolveNetwork { netuid: 1 });
             let is_slow = subnets::exists(&chain.state, 1);
@@ -128,7 +144,7 @@ fn a_dissolved_subnet_leaves_no_entries_whether_it_takes_one_block_or_several() 
             // One of the invariants is that no table has an entry of a missing subnet.
             chain.next_block();
             assert!(!subnets::exists(&chain.state, 1));
-            assert_eq!(violations(&chain.state), [], "{runtime}");
+            assert_eq!(violations(&chain.state), [], "{}", runtime.number);
             is_slow
         });
         assert_eq!(are_slow, [false, true]);
@@ -137,7 +153,7 @@ fn a_dissolved_subnet_leaves_no_entries_whether_it_takes_one_block_or_several() 
 
 #[test]
 fn a_coldkey_that_merges_into_a_used_one_leaves_no_settings_behind() {
-    let mut chain = busy(495);
+    let mut chain = busy();
     chain.ok("//Two", Call::SetRejectLockedAlpha { enabled: false });
     chain.ok("//Two", Call::SetIdentity { identity: Box::default() });
     chain.must(
@@ -151,7 +167,7 @@ fn a_coldkey_that_merges_into_a_used_one_leaves_no_settings_behind() {
 
 #[test]
 fn bonds_follow_a_trim_and_end_with_their_slot() {
-    let mut chain = network(425, "min_allowed_uids=2 immunity_period=0");
+    let mut chain = network("min_allowed_uids=2 immunity_period=0");
     chain.change(|state| {
         epochs::set_emission(state, 1, &vec![1, 0, 1, 1, 1, 1, 1, 1]);
         epochs::set_bonds(state, 1, 2, &vec![(1, 5), (7, 9)]);
@@ -170,7 +186,7 @@ fn what_a_null_subnet_remembers_ends_with_its_consensus_or_with_the_subnet() {
     use crate::ledger::null;
 
     let consensus = |value| Call::SetParam { netuid: Some(1), param: ParamId::epoch_consensus, value };
-    let mut chain = network(495, "");
+    let mut chain = network("");
     chain.ok("//Alice", consensus(1));
     chain.change(|state| null::set_trim_target(state, 1, Some(70)));
 
@@ -185,7 +201,7 @@ fn what_a_null_subnet_remembers_ends_with_its_consensus_or_with_the_subnet() {
 #[test]
 fn a_removed_proxy_is_no_longer_paid_for() {
     let delegate = account("//Eve");
-    let mut chain = network(425, "");
+    let mut chain = network("");
     chain.ok("//Bob", Call::AddProxy { delegate, proxy_type: crate::ProxyType::Any, delay: 0 });
     chain.ok("//Bob", Call::SetRealPaysFee { delegate, pays_fee: true });
 
@@ -195,7 +211,7 @@ fn a_removed_proxy_is_no_longer_paid_for() {
 
 #[test]
 fn the_sum_of_the_owners_locks_follows_a_new_owner_hotkey() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     let old = account("//val-a");
     chain.ok("//Alice", Call::LockStake { hotkey: old, netuid: 1, amount: Alpha::whole(7) });
     chain.ok("//Alice", Call::SetOwnerHotkey { netuid: 1, hotkey: account("//new") });

@@ -15,7 +15,7 @@ fn join(chain: &mut Bare, rao: u64) -> CallResult {
 
 #[test]
 fn a_candidate_needs_the_minimum_stake_from_the_middle_of_the_era() {
-    let chain = network(425, "era_length=40");
+    let chain = network("era_length=40");
     chain.limit([1_000 * UNIT, 1_000 * UNIT - 1], NotEnoughAuthorityStake, join);
 
     let ranked = chain.each([21, 22], |chain, now| {
@@ -26,7 +26,7 @@ fn a_candidate_needs_the_minimum_stake_from_the_middle_of_the_era() {
 
 #[test]
 fn with_512_candidates_only_more_stake_replaces_the_weakest() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     let weakest = stranger(300);
     let add = |state: &mut Overlay<'_>, hotkey: &AccountId| {
         let stake = if *hotkey == weakest { 2_000 } else { 3_000 };
@@ -55,7 +55,7 @@ fn with_512_candidates_only_more_stake_replaces_the_weakest() {
 
 #[test]
 fn the_guardian_and_safe_mode() {
-    let mut chain = network(425, "guardian_term=100 safe_mode_duration=10");
+    let mut chain = network("guardian_term=100 safe_mode_duration=10");
     let enter = |chain: &mut Bare, now| chain.at(now).call("//Eve", &Call::EnterSafeMode);
     chain.ok("//Alice", Call::SetGuardian { guardian: Some(account("//Eve")) });
     chain.limit([100, 101], NotGuardian, enter);
@@ -84,7 +84,7 @@ fn a_term_and_a_punishment_are_remembered_for_the_evidence_window() {
     };
 
     // `//Two` is an authority at height 50 alone.
-    let mut chain = network(425, "");
+    let mut chain = network("");
     appoint(chain.at(49), &[("//Two", 1)]);
     appoint(chain.at(50), &[("//Bob", 1)]);
     assert_eq!(chain.each([(49, 55), (50, 55), (51, 55)], is_punishable), [false, true, false]);
@@ -109,7 +109,7 @@ fn a_term_and_a_punishment_are_remembered_for_the_evidence_window() {
 
 #[test]
 fn the_stake_of_a_former_authority_is_bound_for_the_evidence_window() {
-    let mut chain = network(425, "jail_burn_share=1");
+    let mut chain = network("jail_burn_share=1");
     appoint(&mut chain, &[("//val-b", 1)]);
     join(&mut chain, 1_000 * UNIT).expect("enough stake");
     chain.ok("//Alice", Call::SetConsensusMode { mode: ConsensusMode::Stake });
@@ -124,7 +124,7 @@ fn the_stake_of_a_former_authority_is_bound_for_the_evidence_window() {
 
 #[test]
 fn an_absent_authority_is_jailed_only_if_more_than_two_thirds_remain() {
-    let is_jailed = network(425, "max_missed_slots=1").each([201, 200], |chain, power| {
+    let is_jailed = network("max_missed_slots=1").each([201, 200], |chain, power| {
         appoint(chain, &[("//Bob", power), ("//Eve", 100)]);
         (2..50).any(|now| {
             chain.change(|state| authorities::note_proposer(state, &Hash::ZERO, &block(now))).is_some()
@@ -135,7 +135,7 @@ fn an_absent_authority_is_jailed_only_if_more_than_two_thirds_remain() {
 
 #[test]
 fn a_block_has_at_most_16_pieces_of_evidence() {
-    let genesis = dev_genesis_with(DevOptions { authorities: 18, ..DevOptions::default() });
+    let genesis = Genesis::dev(DevOptions { authorities: 18, ..DevOptions::default() });
     let mut chain = MemoryChain::new(&genesis).expect("the genesis builds");
     chain.produce(Vec::new());
     let evidence = Vec::from_iter(

@@ -15,16 +15,14 @@ fn free_failures_take_at_most_an_eighth_of_a_block() {
     let unknown_uid = ([7u8, 0], 1u16, vec![200u16], vec![1u16], 0u64).encode();
     let transaction = extrinsic(&chain(), "//val-a", SPEC_VERSION, &unknown_uid);
 
-    let may_fail = network(425, "").each(
-        [(0, 0), (1, 0), (0, 1)],
-        |chain, (missing_bytes, missing_cost): (u64, u64)| {
+    let may_fail =
+        network("").each([(0, 0), (1, 0), (0, 1)], |chain, (missing_bytes, missing_cost): (u64, u64)| {
             chain.with_limits(|limits| {
                 limits.block_bytes = 8 * transaction.size() as u64 - missing_bytes;
                 limits.block_cost = 8 * transaction.body.cost() - missing_cost;
             });
             hooks::may_fail(&chain.state, 1, &transaction, UidVecContainInvalidOne)
-        },
-    );
+        });
     assert_eq!(may_fail, [true, false, false]);
 }
 
@@ -32,8 +30,8 @@ fn free_failures_take_at_most_an_eighth_of_a_block() {
 fn commits_exclude_each_other_in_the_mempool_only_under_a_rate_limit() {
     let commit = signed(&chain(), "//val-a", commit_timelocked(vec![7; 40], 9));
     let limits = ["weights_set_rate_limit=0", "weights_set_rate_limit=1"];
-    let has_tag = network(495, "")
-        .each(limits, |chain, limit| !hooks::tags(&chain.given(limit).state, &commit).is_empty());
+    let has_tag =
+        network("").each(limits, |chain, limit| !hooks::tags(&chain.given(limit).state, &commit).is_empty());
     assert_eq!(has_tag, [false, true]);
 }
 
@@ -135,7 +133,7 @@ fn the_mempool_takes_free_calls_only_from_a_proxy_without_a_delay() {
     let proxied = ([16u8, 0, 0], account("//val-a"), None::<u8>, weights).encode();
     let transaction = extrinsic(&chain(), "//Eve", SPEC_VERSION, &proxied);
 
-    network(495, "").limit([0, 1], Unannounced, |chain, delay| {
+    network("").limit([0, 1], Unannounced, |chain, delay| {
         let grant = Call::AddProxy { delegate: account("//Eve"), proxy_type: ProxyType::Any, delay };
         chain.with_balance("//val-a", UNIT).ok("//val-a", grant);
         hooks::check_pool(&chain.state, 1, &transaction)

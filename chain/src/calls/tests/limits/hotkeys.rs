@@ -16,7 +16,7 @@ fn delegate_takes() {
     let decrease = |chain: &mut Bare, take| chain.call("//Two", &Call::DecreaseTake { hotkey, take });
 
     for revision in [Revision::FIRST, Revision::LATEST] {
-        let mut chain = network_under(revision, 425, "min_delegate_take=70 tx_delegate_take_rate_limit=30");
+        let mut chain = network_under(revision, "min_delegate_take=70 tx_delegate_take_rate_limit=30");
         decrease(&mut chain, 500).expect("in range");
 
         chain.limit([70, 69], DelegateTakeTooLow, decrease);
@@ -30,7 +30,7 @@ fn delegate_takes() {
 
 #[test]
 fn childkey_takes() {
-    let mut chain = network(425, "min_childkey_take=70 tx_childkey_take_rate_limit=30");
+    let mut chain = network("min_childkey_take=70 tx_childkey_take_rate_limit=30");
     let set = |chain: &mut Bare, take| {
         chain.call("//Two", &Call::SetChildkeyTake { hotkey: account("//m1"), netuid: 1, take })
     };
@@ -44,7 +44,7 @@ fn childkey_takes() {
 
 #[test]
 fn children() {
-    let mut chain = network(425, "pending_childkey_cooldown=30");
+    let mut chain = network("pending_childkey_cooldown=30");
     chain.limit([5, 6], TooManyChildren, |chain, count| set_children(chain, &vec![1; count]));
     chain.limit([1, 2], ProportionOverflow, |chain, part| set_children(chain, &[u64::MAX - 1, part]));
 
@@ -62,8 +62,8 @@ fn children() {
 
 #[test]
 fn the_hotkeys_of_a_coldkey() {
-    for (runtime, most, error) in [(425, 512, TooManyHotkeys), (495, 256, TooManyStakingHotkeys)] {
-        let mut chain = network(runtime, "");
+    for (runtime, most, error) in [(425, 512, TooManyHotkeys), (608, 256, TooManyStakingHotkeys)] {
+        let mut chain = network_of(runtime, "");
         chain.with_hotkeys("//Bob", 1..most).limit([0, 1], error, |chain, more| {
             chain.with_hotkeys("//Bob", 0..more).call("//Bob", &stake_to_val_b(1, UNIT))
         });
@@ -82,7 +82,7 @@ fn others_give_a_coldkey_root_stake_with_at_most_32_hotkeys() {
         min_received: Alpha::ZERO,
     };
 
-    network(425, "").limit([31, 32], TooManyHotkeys, |chain, count| {
+    network("").limit([31, 32], TooManyHotkeys, |chain, count| {
         chain
             .fill(0..count, |state, hotkey| stakes::increase(state, ROOT, hotkey, &coldkey, Alpha::whole(1)));
         chain.call("//Ferdie", &give)
@@ -99,7 +99,7 @@ fn the_price_and_the_rate_of_hotkey_swaps() {
     };
 
     for (revision, least) in [(Revision::FIRST, 1_000_000), (Revision::LATEST, 1_000_500)] {
-        let mut chain = network_under(revision, 425, "tx_rate_limit=30 hotkey_swap_interval=10");
+        let mut chain = network_under(revision, "tx_rate_limit=30 hotkey_swap_interval=10");
         chain.at(100).limit([least, least - 1], NotEnoughBalanceToPaySwapHotKey, |chain, rao| {
             swap(chain.with_balance("//Two", rao), "//m1", "//new")
         });
@@ -112,8 +112,8 @@ fn the_price_and_the_rate_of_hotkey_swaps() {
 }
 
 #[test]
-fn the_delays_of_a_coldkey_swap() {
-    let mut chain = network(425, "coldkey_swap_delay=30 coldkey_swap_reannounce_delay=10");
+fn the_delays_of_an_announced_coldkey_swap() {
+    let mut chain = network_of(495, "coldkey_swap_delay=30 coldkey_swap_reannounce_delay=10");
     chain.ok("//Bob", announce("//new"));
 
     chain.limit([31, 30], ColdkeySwapTooEarly, |chain, now| chain.at(now).call("//Bob", &swap_to("//new")));
@@ -126,26 +126,30 @@ fn the_delays_of_a_coldkey_swap() {
 }
 
 #[test]
-fn the_size_of_a_coldkey_swap() {
+fn the_size_of_a_coldkey_swap_under_runtime_425() {
     let old = account("//Bob");
-    let announced = |runtime| {
-        let mut chain = network(runtime, "coldkey_swap_delay=0");
-        chain.ok("//Bob", announce("//new"));
-        chain.with_hotkeys("//Bob", 0..256);
-        chain
-    };
     let check =
         |chain: &mut Bare| crate::calls::try_call(&chain.state, &chain.block, &old, &swap_to("//new"));
     let with_hotkeys = |chain: &mut Bare, count| check(chain.with_hotkeys("//Bob", 256..count));
 
-    let mut chain = announced(425);
+    let mut chain = network_of(425, "coldkey_swap_delay=0");
+    chain.ok("//Bob", announce("//new"));
+    chain.with_hotkeys("//Bob", 0..256);
     chain.limit([256, 257], TooManyHotkeys, with_hotkeys);
     chain.ok("//new", Call::SetRejectLockedAlpha { enabled: false });
     chain.limit([256, 257], TooManyHotkeys, with_hotkeys);
     chain.ok("//new", Call::AcceptColdkeySwap { old_coldkey: old });
     chain.limit([1_024, 1_025], TooManyHotkeys, with_hotkeys);
+}
 
-    let chain = announced(495);
+#[test]
+fn the_size_of_a_coldkey_swap() {
+    let old = account("//Bob");
+    let mut chain = network("");
+    chain.with_hotkeys("//Bob", 0..256);
+    let swap_now = Call::SwapColdkeyNow { new_coldkey: account("//new") };
+    let check = |chain: &mut Bare| crate::calls::try_call(&chain.state, &chain.block, &old, &swap_now);
+    let with_hotkeys = |chain: &mut Bare, count| check(chain.with_hotkeys("//Bob", 256..count));
     chain.limit([256, 257], ColdkeySwapTooHeavy, with_hotkeys);
     chain.limit([1_024, 1_025], ColdkeySwapTooHeavy, |chain, count| {
         chain.change(|state| {
@@ -167,7 +171,7 @@ fn a_full_list_of_requests_takes_only_a_hotkey_with_more_stake() {
         )
     };
 
-    let mut waiting = network(425, "");
+    let mut waiting = network("");
     let pending =
         borsh::to_vec(&children::Pending { children: Vec::new(), cool_down: 9 }).expect("encoding succeeds");
     let add = |state: &mut Overlay<'_>, hotkey: &AccountId| {
@@ -183,7 +187,7 @@ fn a_full_list_of_requests_takes_only_a_hotkey_with_more_stake() {
 fn a_hotkey_swap_keeps_the_lower_take_with_its_rate_limit() {
     let old = account("//m1");
     let new = account("//new");
-    let takes = network(425, "").each([499, 500, 501], |chain, take| {
+    let takes = network("").each([499, 500, 501], |chain, take| {
         chain.change(|state| {
             stakes::set_take(state, &old, 500, 7);
             stakes::set_take(state, &new, take, 3);
@@ -203,7 +207,7 @@ fn merged_locks_keep_the_hotkey_of_the_new_coldkey_only_if_its_lock_is_larger() 
         netuid: 1,
         amount: Alpha::new(alpha),
     };
-    let mut chain = network(425, "");
+    let mut chain = network("");
     chain.ok("//Ferdie", lock("//val-b", UNIT));
     chain.ok("//One", Call::SetRejectLockedAlpha { enabled: false });
 
@@ -222,7 +226,7 @@ fn a_swap_without_the_stake_moves_at_most_1000_locks_and_the_links_that_fit_a_bl
     let hotkey = account("//val-b");
     let new_hotkey = account("//new");
     let swap = Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid: Some(1), keep_stake: true };
-    let mut chain = network(425, "");
+    let mut chain = network("");
     chain.at(10_000).ok("//Ferdie", Call::LockStake { hotkey, netuid: 1, amount: Alpha::whole(1) });
 
     // The 8 neurons cost 3 each, a lock costs 20, and a parent 10.

@@ -21,7 +21,7 @@ fn add_locks(chain: &mut Bare, numbers: Range<usize>) {
 
 #[test]
 fn a_subnet_lists_its_1_000_largest_locks_and_counts_its_1_024_largest_sums() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     add_locks(&mut chain, 0..1_025);
 
     let listed = query::subnet_locks(&chain.state, 1, 0).expect("the subnet exists").locks;
@@ -34,7 +34,7 @@ fn a_subnet_lists_its_1_000_largest_locks_and_counts_its_1_024_largest_sums() {
 
 #[test]
 fn the_name_of_a_subnet_is_cut_to_32_characters() {
-    let shown = network(425, "").each([32, 33], |chain, length| {
+    let shown = network("").each([32, 33], |chain, length| {
         let identity = SubnetIdentity { subnet_name: "τ".repeat(length), ..SubnetIdentity::default() };
         chain.change(|state| identities::set_subnet_identity(state, 1, &identity));
         identities::subnet_name(&chain.state, 1)
@@ -45,7 +45,7 @@ fn the_name_of_a_subnet_is_cut_to_32_characters() {
 #[test]
 fn the_name_of_a_network_has_1_to_64_characters() {
     for (length, is_valid) in [(0, false), (1, true), (64, true), (65, false)] {
-        let mut genesis = genesis_495();
+        let mut genesis = two_subnets();
         genesis.id = "x".repeat(length);
 
         let hint = "Use 1 to 64 letters, digits, dots, dashes or underscores.";

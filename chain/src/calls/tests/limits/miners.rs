@@ -17,11 +17,10 @@ fn publish(chain: &mut Bare, fields: Vec<Field>) -> CallResult {
 
 #[test]
 fn the_price_of_a_slot() {
-    // Under runtime 495, the account must keep the existential deposit.
-    for (revision, runtime, kept) in
-        [(Revision::LATEST, 425, 0), (Revision::LATEST, 495, 500), (Revision::FIRST, 495, 500)]
+    // The account must keep the existential deposit, except under runtime 425.
+    for (mut chain, kept) in
+        [(network(""), 500), (network_under(Revision::FIRST, ""), 500), (network_of(425, ""), 0)]
     {
-        let mut chain = network_under(revision, runtime, "");
         chain.with_subnet(|subnet| subnet.burn = Tao::whole(1));
 
         chain.limit([UNIT + kept, UNIT + kept - 1], NotEnoughBalanceToStake, |chain, rao| {
@@ -40,13 +39,13 @@ fn the_price_of_a_slot() {
 fn a_seat_on_a_full_root() {
     let register = Call::RootRegister { hotkey: account("//new") };
 
-    let mut chain = network(425, "max_allowed_uids=1@0");
+    let mut chain = network_of(425, "max_allowed_uids=1@0");
     chain.change(|state| registration::append(state, ROOT, &account("//val-b"), 0));
     chain.limit([30_000 * UNIT + 1, 30_000 * UNIT], StakeTooLowForRoot, |chain, rao| {
         chain.with_stake(ROOT, "//new", "//Eve", rao).call("//Eve", &register)
     });
 
-    let mut chain = network(495, "max_allowed_uids=3@0 immunity_period=70@0");
+    let mut chain = network("max_allowed_uids=3@0 immunity_period=70@0");
     let price = chain.subnet(ROOT).burn.units();
     chain.limit([70, 69], NoNeuronIdAvailable, |chain, now| chain.at(now).call("//Eve", &register));
     chain.at(70).limit([price + 500, price + 499], InsufficientTaoBalance, |chain, rao| {
@@ -56,7 +55,7 @@ fn a_seat_on_a_full_root() {
 
 #[test]
 fn serving() {
-    let mut chain = network(425, "serving_rate_limit=50");
+    let mut chain = network("serving_rate_limit=50");
     chain.limit([0xffff_fffe, 0xffff_ffff], InvalidIpAddress, |chain, ip| {
         chain.call("//m1", &neuron::axon(4, ip, 80))
     });
@@ -69,7 +68,7 @@ fn serving() {
 
 #[test]
 fn commitments() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     let raw = |chain: &mut Bare, bytes| publish(chain, vec![Field::BigRaw(vec![7; bytes])]);
     chain.limit([3, 4], TooManyFieldsInCommitmentInfo, |chain, count| {
         publish(chain, vec![Field::Empty; count])
@@ -88,7 +87,7 @@ fn commitments() {
 fn weights() {
     // The first revision has its own copy of these checks.
     for revision in [Revision::FIRST, Revision::LATEST] {
-        let chain = network_under(revision, 425, "min_allowed_weights=3 weights_version_key=7 tao_weight=0");
+        let chain = network_under(revision, "min_allowed_weights=3 weights_version_key=7 tao_weight=0");
         let set = |chain: &mut Bare, uids| chain.call("//val-c", &set_weights(uids, 7));
 
         chain.limit([8, 9], UidsLengthExceedUidsInSubNet, |chain, end| set(chain, 0..end));
@@ -106,10 +105,10 @@ fn weights() {
 #[test]
 fn timelocked_commits() {
     let commit = |chain: &mut Bare, bytes| chain.call("//val-a", &commit_timelocked(vec![7; bytes], 9));
-    let null = network(495, "commit_reveal_enabled=1 epoch_consensus=1");
+    let null = network("commit_reveal_enabled=1 epoch_consensus=1");
     null.limit([32_768, 32_769], CommitPayloadTooLarge, commit);
 
-    let chain = network(425, "commit_reveal_enabled=1");
+    let chain = network("commit_reveal_enabled=1");
     chain.limit([5_000, 5_001], CommitTooLong, commit);
     chain.limit([2_559, 2_560], TooManyUnrevealedCommits, |chain, waiting| {
         chain.change(|state| {
@@ -124,7 +123,7 @@ fn timelocked_commits() {
 
 #[test]
 fn a_batch_has_at_most_one_item_per_subnet() {
-    let chain = network(495, "commit_reveal_enabled=1");
+    let chain = network("commit_reveal_enabled=1");
     // Root counts as a subnet.
     for counts in [[1, 0], [3, 4]] {
         chain.limit(counts, InvalidBatchLength, |chain, count| {
@@ -138,7 +137,7 @@ fn a_batch_has_at_most_one_item_per_subnet() {
 
 #[test]
 fn evm_keys() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     let associate = evm_keys::association(1, &account("//m1"), [7; 32]).expect("a secret key");
     let Call::AssociateEvmKey { evm_key, .. } = associate else { panic!("{associate:?}") };
 
@@ -162,7 +161,7 @@ fn a_coldkey_has_collateral_for_at_most_32_hotkeys() {
     let min_locked = Alpha::whole(1);
     let entry = collateral::Collateral { min_locked, ..collateral::Collateral::new(U64F64::ONE) };
 
-    network(495, "").limit([31, 32], ColdkeyCollateralPositionsFull, |chain, others| {
+    network("").limit([31, 32], ColdkeyCollateralPositionsFull, |chain, others| {
         chain.fill(0..others, |state, &hotkey| {
             collateral::put(state, Position { coldkey, hotkey, netuid: 1 }, &entry);
         });
@@ -174,7 +173,7 @@ fn a_coldkey_has_collateral_for_at_most_32_hotkeys() {
 fn voting_power_ends_below_the_threshold_and_with_the_grace_period() {
     let hotkey = account("//val-c");
     let stake = 4_000 * UNIT;
-    let mut chain = network(425, "tao_weight=0 voting_power_ema_alpha=1000000000000000000");
+    let mut chain = network("tao_weight=0 voting_power_ema_alpha=1000000000000000000");
     let update = |chain: &mut Bare, (old, threshold): (u64, u64)| {
         chain.given(&format!("stake_threshold={threshold}")).change(|state| {
             voting_power::put(
@@ -200,7 +199,7 @@ fn voting_power_ends_below_the_threshold_and_with_the_grace_period() {
 
 #[test]
 fn collateral_raises_the_price_of_alpha_by_at_most_5_percent() {
-    let chain = network(495, "collateral_lock_share=30000");
+    let chain = network("collateral_lock_share=30000");
     let (pool, pricing) = crate::calls::stake::market(&chain.state, 1);
     let most = pool.max_buy(1_312_500_000, pricing).expect("above the price").units();
 
@@ -213,7 +212,7 @@ fn collateral_raises_the_price_of_alpha_by_at_most_5_percent() {
 fn the_weights_of_a_null_mechanism() {
     for revision in [Revision::FIRST, Revision::LATEST] {
         // Sixteen mechanisms share 2,500 weights.
-        let mut chain = network_under(revision, 495, "");
+        let mut chain = network_under(revision, "");
         owners::add_miners(&mut chain, 150);
         chain.given("epoch_consensus=1 mechanism_count=16");
         chain.limit([156, 157], TooManyWeightsForNullMechanism, |chain, end| {
@@ -224,7 +223,7 @@ fn the_weights_of_a_null_mechanism() {
 
 #[test]
 fn the_price_of_a_slot_decays_from_block_2() {
-    let has_decayed = network(425, "").each([1, 2], |chain, now: u64| {
+    let has_decayed = network("").each([1, 2], |chain, now: u64| {
         chain.with_subnet(|subnet| subnet.burn = Tao::whole(1)).at(now - 1).next_block();
         chain.subnet(1).burn < Tao::whole(1)
     });

@@ -26,7 +26,7 @@ pub(super) fn add_miners(chain: &mut Bare, count: usize) {
 
 #[test]
 fn creating_and_starting() {
-    let mut chain = network(425, "network_registration_start_block=30 start_call_delay=7");
+    let mut chain = network("network_registration_start_block=30 start_call_delay=7");
     chain.limit([30, 29], SubNetRegistrationDisabled, |chain, now| chain.at(now).call("//Eve", &create()));
 
     let cost = crate::calls::lock_cost(&chain.state, 30).units();
@@ -42,7 +42,7 @@ fn creating_and_starting() {
 
 #[test]
 fn only_a_subnet_from_before_the_start_block_gets_its_lock_back() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     chain.at(30).ok("//Eve", create());
 
     let is_refunded = chain.each([31, 30], |chain, start| {
@@ -56,7 +56,7 @@ fn only_a_subnet_from_before_the_start_block_gets_its_lock_back() {
 
 #[test]
 fn an_epoch_is_triggered_only_before_the_freeze_window() {
-    let mut chain = network(425, "tempo=50 admin_freeze_window=10");
+    let mut chain = network("tempo=50 admin_freeze_window=10");
     chain.with_subnet(|subnet| subnet.clock.last_epoch_block = 3);
     chain.limit([43, 44], AutoEpochAlreadyImminent, |chain, now| {
         chain.at(now).call("//Alice", &Call::TriggerEpoch { netuid: 1 })
@@ -65,7 +65,7 @@ fn an_epoch_is_triggered_only_before_the_freeze_window() {
 
 #[test]
 fn alpha_values_and_the_moving_price() {
-    let chain = network(425, "liquid_alpha_enabled=1");
+    let chain = network("liquid_alpha_enabled=1");
     let set =
         |chain: &mut Bare, (low, high)| chain.call("//Alice", &Call::SetAlphaValues { netuid: 1, low, high });
     chain.limit([(1_638, 1_638), (1_638, 1_637)], AlphaHighTooLow, set);
@@ -80,7 +80,7 @@ fn alpha_values_and_the_moving_price() {
 #[test]
 fn trimming_under_both_kinds_of_consensus() {
     for consensus in [0, 1] {
-        let mut chain = network(495, "min_allowed_uids=4 max_allowed_uids=20 immunity_period=100");
+        let mut chain = network("min_allowed_uids=4 max_allowed_uids=20 immunity_period=100");
         set_consensus(&mut chain, consensus).expect("no commit waits");
 
         // All 8 neurons are immune, which matters only if one has to go.
@@ -99,7 +99,7 @@ fn trimming_under_both_kinds_of_consensus() {
 
 #[test]
 fn the_size_of_a_null_subnet() {
-    let mut chain = network(495, "min_allowed_uids=4");
+    let mut chain = network("min_allowed_uids=4");
     set_consensus(&mut chain, 1).expect("no commit waits");
 
     chain.limit([8, 7], TrimmingWouldExceedMaxImmunePercentage, |chain, target| {
@@ -122,7 +122,7 @@ fn the_size_of_a_null_subnet() {
 
 #[test]
 fn a_null_subnet_cancels_commits_only_if_a_trim_removes_neurons() {
-    let mut chain = network(495, "min_allowed_uids=4 immunity_period=0 commit_reveal_enabled=1");
+    let mut chain = network("min_allowed_uids=4 immunity_period=0 commit_reveal_enabled=1");
     set_consensus(&mut chain, 1).expect("no commit waits");
     chain.ok("//val-a", commit_timelocked(vec![7; 40], 9));
 
@@ -133,7 +133,7 @@ fn a_null_subnet_cancels_commits_only_if_a_trim_removes_neurons() {
 
 #[test]
 fn the_texts_of_an_identity() {
-    let chain = network(425, "");
+    let chain = network("");
     let set = |chain: &mut Bare, (name, description)| {
         let identity = SubnetIdentity {
             subnet_name: "n".repeat(name),

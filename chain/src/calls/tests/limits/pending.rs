@@ -10,7 +10,7 @@ fn seal(payload: &[u8]) -> Vec<u8> {
 
 /// `//val-b`, which has UID 1, has committed weights that open in block 7. The SDK names the hotkey inside them.
 fn with_waiting_weights(named: Option<&str>) -> Bare {
-    let mut chain = network(425, "commit_reveal_enabled=1");
+    let mut chain = network("commit_reveal_enabled=1");
     let hotkey = named.map(|uri| account(uri).0);
     let payload = WeightsPayload { hotkey, uids: vec![7], values: vec![9], version_key: 0 };
     chain.ok("//val-b", commit_timelocked(seal(&payload.encode()), 7));
@@ -100,15 +100,15 @@ fn the_next_subnet_with_a_netuid_inherits_no_waiting_work() {
 }
 
 #[test]
-fn a_timelocked_commitment_follows_a_swap_and_under_runtime_495_ends_with_its_slot() {
+fn a_timelocked_commitment_follows_a_swap_and_ends_with_its_slot_except_under_runtime_425() {
     let fields = vec![Field::Timelocked { encrypted: seal(b"model"), round: 7 }];
 
     for (runtime, meanwhile, revealed_for) in [
-        (425, swap_hotkey("//val-b", "//new"), Some("//new")),
+        (608, swap_hotkey("//val-b", "//new"), Some("//new")),
         (425, take_uid_1(), Some("//val-b")),
-        (495, take_uid_1(), None),
+        (608, take_uid_1(), None),
     ] {
-        let mut chain = network(runtime, "");
+        let mut chain = network_of(runtime, "");
         chain.ok("//val-b", Call::SetCommitment { netuid: 1, fields: fields.clone() });
         chain.must("//Ferdie", meanwhile);
 
@@ -123,7 +123,7 @@ fn a_timelocked_commitment_follows_a_swap_and_under_runtime_495_ends_with_its_sl
 
 #[test]
 fn an_unfinished_trim_pauses_in_the_freeze_window() {
-    let mut chain = network(495, "epoch_consensus=1 min_allowed_uids=4 admin_freeze_window=100");
+    let mut chain = network("epoch_consensus=1 min_allowed_uids=4 admin_freeze_window=100");
     chain.change(|state| crate::ledger::null::set_trim_target(state, 1, Some(8)));
     chain.fails(
         "//Alice",
@@ -135,15 +135,14 @@ fn an_unfinished_trim_pauses_in_the_freeze_window() {
 #[test]
 fn an_accepted_proposal_fails_once_the_holders_no_longer_govern() {
     let calls = [Inner::new(Call::Remark { bytes: Vec::new() }).expect("an ordinary call")];
-    let result =
-        network(425, "").change(|state| crate::extensions::proposals::enact(state, &block(1), &calls));
+    let result = network("").change(|state| crate::extensions::proposals::enact(state, &block(1), &calls));
     assert_eq!(result, Err((0, HoldersDoNotGovern)));
 }
 
 #[test]
 fn stake_that_leaves_the_last_summed_hotkey_leaves_the_sum_of_a_dissolution() {
     let last = account("//val-c");
-    let claims = network(425, "").change(|state| {
+    let claims = network("").change(|state| {
         let summed =
             subnets::Dissolution { pot: Tao::ZERO, claims: u128::from(9_000 * UNIT), summed_to: Some(last) };
         subnets::put_dissolution(state, 1, &summed);

@@ -18,7 +18,7 @@ fn add_collateral(netuid: u16) -> Call {
 
 #[test]
 fn a_payment_of_nothing() {
-    let mut chain = network(425, "network_min_lock=0 min_stake=0");
+    let mut chain = network("network_min_lock=0 min_stake=0");
     chain.change(|state| {
         subnets::set_creation(state, &subnets::Creation { last_block: 0, last_lock: Tao::ZERO });
     });
@@ -35,7 +35,7 @@ fn a_payment_of_nothing() {
 
 #[test]
 fn a_purchase_that_is_too_small_for_the_pool() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     let hotkey = account("//val-b");
     let partial = Call::AddStakeLimit {
         hotkey,
@@ -53,7 +53,7 @@ fn a_purchase_that_is_too_small_for_the_pool() {
 
 #[test]
 fn collateral_that_cannot_be_bought() {
-    let mut chain = network(495, "collateral_lock_share=30000");
+    let mut chain = network("collateral_lock_share=30000");
     with_pool(&chain, 1, 4_000 * UNIT).fails("//Eve", register_new(), InsufficientLiquidity);
     chain.clone().given("subtoken_enabled=0").fails("//Eve", add_collateral(1), SubtokenDisabled);
     chain.fails("//Eve", add_collateral(9), SubnetNotExists);
@@ -71,7 +71,7 @@ fn collateral_that_cannot_be_bought() {
 
 #[test]
 fn a_coldkey_swap_that_cannot_happen() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     // Ferdie has three stakes, which cost 20 each and must fit half a block.
     chain.limit([120, 119], TooMuchForABlock, |chain, cost| {
         chain.with_limits(|limits| limits.block_cost = cost).call("//Ferdie", &announce("//new"))
@@ -83,7 +83,7 @@ fn a_coldkey_swap_that_cannot_happen() {
         locks::add(state, 1, &new_coldkey, &account("//m1"), Alpha::whole(1), 1).expect("enough stake");
         stakes::replace_coldkey(state, &new_coldkey, &stranger(0), &[]);
     });
-    for runtime in ["runtime=425", "runtime=495"] {
+    for runtime in ["runtime=608", "runtime=495", "runtime=425"] {
         let swap = |new_coldkey| Call::SwapColdkey { old_coldkey: account("//Bob"), new_coldkey };
         chain.given(runtime).fails("//Alice", swap(new_coldkey), ActiveLockExists);
         chain.fails("//Alice", swap(account("//m1")), NewColdKeyIsHotkey);
@@ -92,7 +92,7 @@ fn a_coldkey_swap_that_cannot_happen() {
 
 #[test]
 fn a_hotkey_whose_shares_are_worthless_takes_no_stake() {
-    let mut chain = network(495, "collateral_lock_share=30000");
+    let mut chain = network("collateral_lock_share=30000");
     let share = SafeFloat::from_u64(7);
     let worthless =
         borsh::to_vec(&SharePool::with_shares(Alpha::ZERO, share, &[share])).expect("encoding succeeds");
@@ -112,7 +112,7 @@ fn a_hotkey_whose_shares_are_worthless_takes_no_stake() {
 fn a_pool_at_its_highest_price_takes_only_a_part_of_a_payment() {
     let hotkey = account("//val-b");
     let buy_shares = |tao| Call::StakeIntoBasket { hotkey, amount: Tao::whole(tao) };
-    let mut chain = network(495, "");
+    let mut chain = network("");
     chain.change(|state| stakes::increase(state, 1, &hotkey, &baskets::ESCROW, Alpha::whole(1)));
 
     let mut expensive = with_pool(&chain, 1_999 * UNIT, 2_000_000);
@@ -130,7 +130,7 @@ fn a_pool_at_its_highest_price_takes_only_a_part_of_a_payment() {
 
 #[test]
 fn stake_of_nothing_or_with_a_hotkey_that_has_no_owner() {
-    let mut chain = network(425, "min_stake=0");
+    let mut chain = network("min_stake=0");
     chain.fails("//Eve", stake_to_val_b(ROOT, 0), InsufficientLiquidity);
 
     chain.change(|state| stakes::disown(state, &account("//val-b")));
@@ -141,12 +141,12 @@ fn stake_of_nothing_or_with_a_hotkey_that_has_no_owner() {
 fn the_first_revision_compares_the_lists_of_a_batch_without_prechecks() {
     let batch =
         Call::BatchSetWeights { netuids: vec![1], weights: vec![vec![(3, 1)]], version_keys: vec![0, 0] };
-    network_under(Revision::FIRST, 425, "").fails("//val-a", batch, InputLengthsUnequal);
+    network_under(Revision::FIRST, "").fails("//val-a", batch, InputLengthsUnequal);
 }
 
 #[test]
 fn calls_that_the_subnet_has_turned_off() {
-    let mut chain = network_under(Revision::FIRST, 495, "subtoken_enabled=0");
+    let mut chain = network_under(Revision::FIRST, "subtoken_enabled=0");
     chain.with_stake(1, "//m5", "//Eve", UNIT).fails("//Eve", add_collateral(1), SubtokenDisabled);
     chain.fails("//val-a", Call::BatchRevealWeights { netuid: 1, reveals: Vec::new() }, CommitRevealDisabled);
 }
@@ -159,7 +159,7 @@ fn staking_cannot_take_all_alpha_out_of_a_pool() {
         initialised: true,
         ..Pool::new(Tao::whole(100), Alpha::whole(4_000))
     };
-    let mut chain = network(425, "");
+    let mut chain = network("");
     chain.with_subnet(|subnet| subnet.pool = pool);
 
     chain.limit([52, 53], InsufficientLiquidity, |chain, tao| {

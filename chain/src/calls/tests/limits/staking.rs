@@ -22,7 +22,7 @@ pub(super) fn move_stake(
 
 #[test]
 fn the_smallest_amounts() {
-    let chain = network(425, "");
+    let chain = network("");
     let least = [2_000_000, 1_999_999];
     chain.limit(least, AmountTooLow, |chain, rao| chain.call("//Ferdie", &stake_to_val_b(ROOT, rao)));
     chain.limit(least, AmountTooLow, |chain, rao| chain.call("//Ferdie", &unstake_from_val_b(ROOT, rao)));
@@ -33,14 +33,14 @@ fn the_smallest_amounts() {
         chain.call("//Ferdie", &move_stake(ROOT, 1, rao, 0))
     });
 
-    network(495, "").limit([100_000, 99_999], AmountTooLow, |chain, rao| {
+    network("").limit([100_000, 99_999], AmountTooLow, |chain, rao| {
         chain.call("//Ferdie", &move_stake(ROOT, ROOT, rao, 0))
     });
 }
 
 #[test]
 fn the_largest_amounts() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     let hotkey = account("//val-b");
     chain.limit([UNIT, UNIT - 1], NotEnoughBalanceToStake, |chain, rao| {
         chain.with_balance("//Eve", rao).call("//Eve", &stake_to_val_b(1, UNIT))
@@ -74,7 +74,7 @@ fn the_largest_amounts() {
 
 #[test]
 fn a_trade_may_reach_its_price_limit() {
-    let chain = network(425, "");
+    let chain = network("");
     let hotkey = account("//val-b");
     let (pool, pricing) = market(&chain.state, 1);
 
@@ -111,7 +111,7 @@ fn a_trade_may_reach_its_price_limit() {
 
 #[test]
 fn a_trade_may_pay_exactly_what_was_asked() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     chain.ok("//Eve", stake_to_val_b(ROOT, UNIT));
 
     chain.limit([UNIT, UNIT + 1], SlippageTooHigh, |chain, least| {
@@ -124,7 +124,7 @@ fn a_trade_may_pay_exactly_what_was_asked() {
 
 #[test]
 fn a_nomination_of_exactly_the_minimum_stays() {
-    let mut chain = network(425, "nominator_min_required_stake=10000000");
+    let mut chain = network("nominator_min_required_stake=10000000");
     chain.ok("//Eve", stake_to_val_b(ROOT, UNIT));
 
     let left = chain.each([20_000_000, 19_999_999], |chain, rest| {
@@ -136,7 +136,7 @@ fn a_nomination_of_exactly_the_minimum_stays() {
 
 #[test]
 fn the_subnets_of_a_claim() {
-    let chain = network(425, "");
+    let chain = network("");
     for counts in [[1, 0], [5, 6]] {
         chain.limit(counts, InvalidSubnetNumber, |chain, count| {
             chain.call("//Ferdie", &Call::ClaimRoot { subnets: (0..count).collect() })
@@ -152,7 +152,7 @@ fn the_subnets_of_a_claim() {
 
 #[test]
 fn a_forced_balance() {
-    let chain = network(425, "");
+    let chain = network("");
     let who = account("//new");
     let force = |chain: &mut Bare, rao| {
         chain.call("//Alice", &Call::ForceSetBalance { who, amount: Tao::new(rao) })?;
@@ -168,7 +168,7 @@ fn a_forced_balance() {
 
 #[test]
 fn a_purchase_of_basket_shares() {
-    let chain = network(495, "");
+    let chain = network("");
     let buy = |rao| Call::StakeIntoBasket { hotkey: account("//val-b"), amount: Tao::new(rao) };
 
     chain.limit([2_000_000, 1_999_999], AmountTooLow, |chain, rao| chain.call("//Eve", &buy(rao)));
@@ -181,7 +181,7 @@ fn a_purchase_of_basket_shares() {
 fn budgets_count_as_halves_if_they_differ_by_at_most_65535() {
     use taonet_subnets::yuma::mechanisms::Rounding;
 
-    let chain = network(495, "");
+    let chain = network("");
     let roundings = [65_535, 65_536].map(|more| {
         let pending = subnets::Pending {
             server: Alpha::new(UNIT + more),
@@ -195,7 +195,7 @@ fn budgets_count_as_halves_if_they_differ_by_at_most_65535() {
 
 #[test]
 fn the_root_dividend_of_a_hotkey_without_stakers_or_an_owner_is_recycled() {
-    let mut chain = network(425, "");
+    let mut chain = network("");
     let before = chain.subnet(1).alpha_out.units();
     chain.change(|state| claims::credit(state, 1, &stranger(0), Alpha::new(7)));
     assert_eq!(chain.subnet(1).alpha_out.units(), before - 7);

@@ -34,7 +34,7 @@ fn check(chain: &mut Bare, pool: &SharePool, [first, second]: [u64; 2]) -> Resul
 
 #[test]
 fn stakes_differ_from_their_pool_only_by_rounding() {
-    let chain = network(425, "");
+    let chain = network("");
 
     // The tolerance is 4 units: one for each staker, the value of a share, and one more.
     for (owned, limit, error) in [
@@ -53,7 +53,7 @@ fn stakes_differ_from_their_pool_only_by_rounding() {
 #[test]
 fn collateral_exceeds_its_stake_by_at_most_1_000_units() {
     let position = Position { coldkey: account("//Eve"), hotkey: account("//new"), netuid: 1 };
-    let mut chain = network(495, "");
+    let mut chain = network("");
     chain.with_stake(1, "//new", "//Eve", 70);
 
     let violations = chain.each([1_070, 1_071].map(Alpha::new), |chain, locked| {

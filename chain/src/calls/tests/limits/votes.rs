@@ -17,7 +17,7 @@ fn governed() -> Bare {
 }
 
 fn locked() -> Bare {
-    let mut chain = network(425, "maturity_rate=1");
+    let mut chain = network("maturity_rate=1");
     for (coldkey, hotkey) in [("//Ferdie", "//val-b"), ("//One", "//val-c")] {
         chain.ok(
             coldkey,

@@ -25,7 +25,7 @@ fn a_new_subnet_gets_tao_unless_the_genesis_says_otherwise() {
 #[test]
 fn a_newborn_subnet_does_not_take_the_tao_of_a_small_network() {
     for exponent in [3, 8] {
-        let [old, right] = under_495(|net| {
+        let [old, right] = then_and_now(|net| {
             let param = ParamId::emission_gate_exponent;
             net.must("//Alice", Call::SetParam { netuid: None, param, value: exponent << 64 });
             create(net);

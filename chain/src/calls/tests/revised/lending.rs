@@ -39,7 +39,7 @@ fn the_stake_of_a_parent_counts_when_its_request_is_due() {
 
 #[test]
 fn a_request_that_passes_by_its_stake_ends_a_suspension() {
-    let found = under_495(|net| {
+    let found = then_and_now(|net| {
         ask(net);
         net.change(|state| suspension::restore(state, &account("//m1")));
         net.advance_to(7);
@@ -68,7 +68,7 @@ fn a_hotkey_can_opt_out_before_it_joins_root() {
 
 #[test]
 fn the_lending_of_root_follows_the_owner_hotkey() {
-    let found = under_495(|net| {
+    let found = then_and_now(|net| {
         net.must("//Two", Call::RootRegister { hotkey: account("//m1") });
         net.must("//Alice", Call::SetOwnerHotkey { netuid: 1, hotkey: account("//next") });
         let after_call = children_of(net, "//m1");
@@ -84,7 +84,7 @@ fn the_lending_of_root_follows_the_owner_hotkey() {
 #[test]
 fn a_member_that_loses_its_slot_on_root_stops_lending_to_any_only_child() {
     for (child, stays) in [("//val-a", [false, false]), ("//m2", [true, false])] {
-        let found = under_495(|net| {
+        let found = then_and_now(|net| {
             net.change(|state| {
                 let root =
                     SubnetParams { max_allowed_uids: 4, immunity_period: 0, ..params::subnet(state, ROOT) };

@@ -48,7 +48,7 @@ fn admitted(before: &[Call], sent: impl Encode) -> [Result<(), &'static str>; 3]
         (Runtime::up_to(495), Revision::LATEST),
     ];
     networks.map(|(runtime, revision)| {
-        let genesis = genesis_495().with_runtime(runtime).with_revision(revision);
+        let genesis = two_subnets().with_runtime(runtime).with_revision(revision);
         let mut chain = MemoryChain::new(&genesis).expect("the genesis builds");
         change(&mut chain, |state| {
             for one in before {

@@ -120,7 +120,7 @@ fn a_take_first_has_its_range_checked_and_then_its_owner_and_direction() {
 fn only_root_has_a_threshold_for_baskets() {
     let call = Call::SetParam { netuid: Some(1), param: ParamId::root_claim_threshold, value: 1 };
     assert_eq!(
-        under_495(|net| net.verdict("//Alice", &call)),
+        then_and_now(|net| net.verdict("//Alice", &call)),
         [ReplacedByBaskets, InvalidRootClaimThreshold].map(Err)
     );
 }

@@ -172,7 +172,7 @@ fn no_revision_swaps_a_hotkey_away_from_its_collateral_or_its_duties() {
         netuid: None,
         keep_stake,
     };
-    let found = under_495(|net| {
+    let found = then_and_now(|net| {
         net.must(
             "//Alice",
             Call::SetParam { netuid: Some(1), param: ParamId::collateral_lock_share, value: 100 },
@@ -184,7 +184,7 @@ fn no_revision_swaps_a_hotkey_away_from_its_collateral_or_its_duties() {
     assert_eq!(found, [Err(KeepStakeBlockedByCollateral); 2]);
     let by_stake = |genesis| {
         let options = DevOptions { consensus: ConsensusMode::Stake, ..DevOptions::default() };
-        let Genesis { consensus, root, .. } = dev_genesis_with(options);
+        let Genesis { consensus, root, .. } = Genesis::dev(options);
         Genesis { consensus, root, ..genesis }
     };
     let found = results_of(by_stake, |net| {

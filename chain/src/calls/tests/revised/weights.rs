@@ -182,7 +182,7 @@ fn a_long_commit_has_the_error_of_its_runtime() {
 
 #[test]
 fn under_null_the_permit_comes_first() {
-    let found = under_495(|net| {
+    let found = then_and_now(|net| {
         net.must("//Alice", Call::SetParam { netuid: Some(1), param: ParamId::epoch_consensus, value: 1 });
         net.change(|state| with_params(state, |subnet| subnet.weights_version_key = 7));
         [open(), commit()].map(|call| net.verdict("//val-c", &call))
@@ -195,7 +195,7 @@ fn under_null_the_permit_comes_first() {
 
 #[test]
 fn under_null_a_timelocked_row_and_its_commit_first_need_the_permit() {
-    let found = under_495(|net| {
+    let found = then_and_now(|net| {
         net.must("//Alice", Call::SetParam { netuid: Some(1), param: ParamId::epoch_consensus, value: 1 });
         hide(net);
         let unequal = Reveal { values: Vec::new(), ..row(0) };

@@ -6,7 +6,7 @@ use crate::{
     extrinsic::{Edition, SPEC_VERSION, calls::first_call, request::Request},
     memory::MemoryChain,
     params::runtimes::Runtime,
-    testing::{account, dev_genesis, extrinsic, newest_chain, signed},
+    testing::{account, chain, dev_genesis, extrinsic, signed},
 };
 use parity_scale_codec::Encode;
 
@@ -35,7 +35,7 @@ fn wrapped(call: Call) -> [Call; 5] {
 
 #[test]
 fn a_remark_emits_its_sender_and_hash() {
-    let mut chain = newest_chain();
+    let mut chain = chain();
     let (_, outcome) = chain.produce(vec![extrinsic(&chain, "//Bob", SPEC_VERSION, &REMARK)]);
 
     let hash =
@@ -57,7 +57,7 @@ fn no_older_block_takes_a_new_native_call() {
             assert!(chain.produce(vec![transaction]).0.transactions.is_empty());
         }
 
-        let chain = newest_chain();
+        let chain = chain();
         assert_eq!(admit(&chain.state, 1, &signed(&chain, "//Alice", call)), Ok(()));
     }
 }
@@ -82,7 +82,7 @@ fn an_extrinsic_has_only_the_calls_of_its_metadata() {
     for (call, error) in refused {
         for outer in &outer_calls {
             let bytes = [&outer[..], &call].concat();
-            let newer = extrinsic(&newest_chain(), "//Alice", SPEC_VERSION, &bytes);
+            let newer = extrinsic(&chain(), "//Alice", SPEC_VERSION, &bytes);
             let newer = newer.extrinsic().expect("an extrinsic").clone();
             let older = Extrinsic { spec_version: Edition::NewerStorage.spec_version(), ..newer };
 

@@ -143,7 +143,7 @@ fn only_a_corrected_network_takes_the_public_form() {
     for (revision, expected) in
         [(Revision::FIRST, Some(InvalidTransaction::BadSignature)), (Revision::LATEST, None)]
     {
-        let genesis = dev_genesis().with_revision(revision);
+        let genesis = crate::testing::under(revision, dev_genesis());
         let (mut chain, key) = (MemoryChain::new(&genesis).expect("a preset"), key("//Alice"));
         let unsent =
             (Edition::OlderStorage.spec_version(), TRANSACTION_VERSION, [chain.genesis(); 2], None::<u8>);

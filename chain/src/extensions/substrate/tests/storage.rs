@@ -11,7 +11,7 @@ use crate::{
     memory::MemoryChain,
     params::{Param, Scope, revisions::Revision},
     state::Overlay,
-    testing::{account, call, chain_of, genesis_of_495},
+    testing::{account, call, chain_of, chain_of_revision, dev_genesis},
 };
 
 type Item = (Vec<u8>, Vec<u8>);
@@ -25,12 +25,12 @@ fn write(state: &mut Overlay<'_>, items: Vec<Item>) -> Result<(), CallError> {
 }
 
 fn newest() -> MemoryChain {
-    MemoryChain::new(&genesis_of_495()).expect("a preset")
+    MemoryChain::new(&dev_genesis()).expect("a preset")
 }
 
 #[test]
 fn every_parameter_with_an_item_can_be_written() {
-    let base = crate::testing::newest_chain().state;
+    let base = crate::testing::chain().state;
     for (param, name) in Param::all().filter_map(|param| Some((param, param.storage_item()?))) {
         let state = &mut Overlay::new(&base);
         assert_eq!(write(state, vec![item("MaxAllowedUids", 1u16, 100u16)]), Ok(()));
@@ -88,14 +88,14 @@ fn a_refusal_names_the_item() {
 fn the_first_revision_writes_no_parameter() {
     let items = vec![item("AdminFreezeWindow", (), 0u16)];
     assert_eq!(
-        write(&mut Overlay::new(&chain_of(Revision::FIRST).state), items),
+        write(&mut Overlay::new(&chain_of_revision(Revision::FIRST).state), items),
         Err(CallError::NeedsNewerRevision)
     );
 }
 
 #[test]
 fn an_item_needs_its_runtime_and_its_subnet() {
-    let old = chain_of(Revision::LATEST).state;
+    let old = chain_of(425).state;
     let new = newest().state;
     let split =
         |netuid: u16| item("SubnetEmissionWeights", netuid, vec![0, 0, 1u64 << 62, 1 << 62, u64::MAX / 2]);

@@ -8,7 +8,7 @@ use crate::{
         tests::{properties::Bare, *},
     },
     ledger::{records, suspension},
-    testing::{chain_of_495, extrinsic, newest_chain},
+    testing::{chain, chain_of, extrinsic},
 };
 use CallError::*;
 use parity_scale_codec::Encode;
@@ -16,7 +16,7 @@ use parity_scale_codec::Encode;
 const OLD: &str = "//Ferdie";
 
 fn network() -> Bare {
-    Bare { state: newest_chain().state, block: block(1) }
+    Bare { state: chain().state, block: block(1) }
 }
 
 fn swap_now(new: &str) -> Call {
@@ -185,7 +185,7 @@ fn a_guard_refuses_the_swap_in_every_form_of_extrinsic() {
 
     for (signer, encoded) in [(OLD, &swap), (OLD, &in_batch), ("//Eve", &by_proxy), ("//Alice", &by_sudo)] {
         let is_swapped = [None, Some(account("//Dave"))].map(|rescuer| {
-            let mut chain = newest_chain();
+            let mut chain = chain();
             chain.produce(vec![signed(&chain, OLD, grant("//Eve", Any, 0))]);
             chain.produce(vec![signed(&chain, OLD, Call::SetGuard { daily: None, rescuer })]);
 
@@ -198,7 +198,7 @@ fn a_guard_refuses_the_swap_in_every_form_of_extrinsic() {
 
 #[test]
 fn no_block_of_an_older_runtime_takes_a_new_call() {
-    let chain = chain_of_495();
+    let chain = chain_of(495);
     let propose = |call| Call::Propose { calls: vec![inner(call)] };
 
     for call in [swap_now("//fresh"), allow(None), grant("//Eve", Lending, 0)] {
@@ -224,7 +224,7 @@ fn accounts_of_pallets_are_no_hotkeys_and_receive_nothing() {
 
     for call in [gift, Call::TryAssociateHotkey { hotkey: pallet }] {
         network().fails(OLD, call.clone(), CannotUseSystemAccount);
-        Bare { state: chain_of_495().state, block: block(1) }.ok(OLD, call);
+        Bare { state: chain_of(495).state, block: block(1) }.ok(OLD, call);
     }
     network().fails(OLD, Call::SwapColdkeyNow { new_coldkey: pallet }, CannotUseSystemAccount);
 }
@@ -267,7 +267,7 @@ fn a_batch_pays_in_advance_for_a_hotkey_swap() {
         chain.call(OLD, &batch)
     });
 
-    chain.state = chain_of_495().state;
+    chain.state = chain_of(495).state;
     assert_eq!(count_entries(&chain.state, &chain.block, &account(OLD), &batch, u64::MAX), Ok(0));
     chain.fails(OLD, batch, TooMuchForABlock);
 }
@@ -321,10 +321,9 @@ fn most_proxies_carry_the_shield_and_only_any_creates_pure_accounts() {
         [&shield, &create].map(|call| error_by_proxy(&mut chain, call.clone()).is_none())
     };
 
-    let newest =
-        [Any, NonTransfer, Staking, Lending, Validate].map(|kind| allowed(&newest_chain().state, kind));
+    let newest = [Any, NonTransfer, Staking, Lending, Validate].map(|kind| allowed(&chain().state, kind));
     assert_eq!(newest, [[true, true], [true, false], [true, false], [true, false], [false, false]]);
-    let older = [NonTransfer, Staking].map(|kind| allowed(&chain_of_495().state, kind));
+    let older = [NonTransfer, Staking].map(|kind| allowed(&chain_of(495).state, kind));
     assert_eq!(older, [[true, true], [false, false]]);
 }
 
@@ -335,7 +334,7 @@ fn a_real_account_pays_only_for_calls_that_the_grant_allows() {
     chain.ok(OLD, Call::SetRealPaysFee { delegate: account("//Eve"), pays_fee: true });
 
     for (call, expected) in [(buy("//val-b", 1), OLD), (in_batch(pay("//Eve", 1)), "//Eve")] {
-        let body = body(&newest_chain(), "//Eve", as_proxy(call));
+        let body = body(&chain(), "//Eve", as_proxy(call));
         assert_eq!(*payer(&chain.state, &body), account(expected));
     }
 }

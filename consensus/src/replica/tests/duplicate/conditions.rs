@@ -159,8 +159,7 @@ fn a_chain_has_stalled_ten_seconds_after_its_slot_whatever_a_stranger_reports() 
 #[test]
 fn at_a_heartbeat_an_outdated_node_votes_again_only_if_it_is_a_quorum_by_itself() {
     for (authorities, expected) in [(1, true), (4, false)] {
-        let genesis =
-            Genesis::dev(DevOptions { authorities, ..DevOptions::default() }).with_newest_revision();
+        let genesis = Genesis::dev(DevOptions { authorities, ..DevOptions::default() });
         let log = SigningState::Outdated.initial_log(Chain::key(0).account());
         let mut node = with_secret_key(Setup { genesis, log, blocks: 1, ..Setup::lost() });
 

@@ -76,7 +76,7 @@ async fn cheat(listener: TcpListener, price: Tao) {
 async fn a_cheating_miner_gets_at_most_one_price_and_the_next_miner_answers() {
     let folder = tempfile::tempdir().expect("a folder");
     let key = |uri| Keypair::from_uri(uri).expect("a URI");
-    let genesis = Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }).with_newest_revision();
+    let genesis = Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() });
     let mut settings = taonet_node::Settings::default();
     settings.p2p.listen = vec!["127.0.0.1:0".into()];
     settings.rpc.address = ([127, 0, 0, 1], 0).into();

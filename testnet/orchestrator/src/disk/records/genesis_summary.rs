@@ -85,7 +85,7 @@ mod tests {
     fn the_genesis_is_read_again_only_after_an_edit() -> io::Result<()> {
         let dir = tempfile::tempdir()?;
         let folder = NetworkDir::at(dir.path());
-        let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+        let genesis = Genesis::dev(DevOptions::default());
         let text = genesis.to_toml();
         fs::write(folder.genesis(), &text)?;
         let first = GenesisSummary::read(&folder)?;

@@ -62,8 +62,7 @@ pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
 
 /// A development network whose sudo account is the only staker.
 fn genesis(inputs: &mut Inputs<'_>) -> Result<Genesis, ApiError> {
-    let mut genesis =
-        Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST).with_runtime(Runtime::LATEST);
+    let mut genesis = Genesis::dev(DevOptions::default());
     let usual = genesis.subnets.remove(0);
     let hotkey = usual.neurons[0].hotkey;
     let coldkey = genesis.sudo;

@@ -10,7 +10,7 @@ use taonet_subnets::amount::Tao;
 #[test]
 fn authorities_are_elected_jailed_and_released() -> Result<(), Box<dyn std::error::Error>> {
     // Four authorities, appointed: //Bob, //Charlie, //Dave and //Eve. Eras of ten blocks.
-    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let mut genesis = Genesis::dev(DevOptions::default());
     genesis.params.extend(
         [("era_length", 10), ("jail_blocks", 5)].map(|(name, value)| (name.into(), ParamText::from(value))),
     );
@@ -67,7 +67,7 @@ fn authorities_are_elected_jailed_and_released() -> Result<(), Box<dyn std::erro
 #[test]
 fn three_of_four_authorities_decide_blocks_and_two_do_not() -> Result<(), Violation> {
     // Four authorities, and each message takes exactly ten milliseconds.
-    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let genesis = Genesis::dev(DevOptions::default());
     let mut world = World::new(Options::calm(4).genesis(genesis).link(Link::delay(10, 0)), 1)?;
     assert!(world.run_to_height(1, 5_000)?);
     let before = world.now();

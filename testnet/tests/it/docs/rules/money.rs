@@ -247,8 +247,7 @@ fn a_watermark_excludes_earlier_dividends() -> Result<(), &'static str> {
 
 #[test]
 fn a_claim_turns_shares_of_a_basket_into_root_stake() -> Result<(), Box<dyn std::error::Error>> {
-    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
-    genesis.runtime = Some(Runtime::LATEST);
+    let mut genesis = Genesis::dev(DevOptions::default());
     let chain = MemoryChain::new(&genesis)?;
     let mut state = Overlay::new(&chain.state);
     let block = BlockContext { number: 1, author: None, parent_hash: Default::default() };
@@ -268,7 +267,7 @@ fn a_claim_turns_shares_of_a_basket_into_root_stake() -> Result<(), Box<dyn std:
 
 #[test]
 fn a_fee_follows_the_cost_of_the_call() -> Result<(), Box<dyn std::error::Error>> {
-    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())?;
+    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default()))?;
     let account = |uri: &str| Keypair::from_uri(uri).expect("a URI").account();
     let fee = |call: Call| {
         let (signer, genesis) = (account("//Eve"), chain.genesis());

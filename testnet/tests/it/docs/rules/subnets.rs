@@ -52,7 +52,7 @@ fn holders_gain_nothing_by_selling_before_a_dissolution() -> Result<(), PoolErro
 
 #[test]
 fn an_owner_sets_only_its_own_parameters_within_their_ranges() -> Result<(), Box<dyn std::error::Error>> {
-    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())?;
+    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default()))?;
     let mut state = Overlay::new(&chain.state);
     let account = |uri: &str| Keypair::from_uri(uri).expect("a URI").account();
     let set = |state: &mut Overlay<'_>, number, uri: &str, name: &str, netuid, value| {
@@ -84,7 +84,7 @@ fn an_owner_sets_only_its_own_parameters_within_their_ranges() -> Result<(), Box
 
 #[test]
 fn a_coldkey_swaps_at_once_into_a_key_that_has_agreed() -> Result<(), Box<dyn std::error::Error>> {
-    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(Runtime::LATEST);
+    let genesis = Genesis::dev(DevOptions::default());
     let chain = MemoryChain::new(&genesis)?;
     let mut state = Overlay::new(&chain.state);
     let block = BlockContext { number: 1, author: None, parent_hash: Hash::ZERO };

@@ -9,13 +9,13 @@ use crate::{
     memory::MemoryChain,
     params::revisions::Revision,
     state::Overlay,
-    testing::{account, genesis_of_495},
+    testing::{account, dev_genesis, under},
 };
 use std::collections::BTreeSet;
 use taonet_subnets::{amount::Alpha, pool::QuoteWeight};
 
 fn world(revision: Revision) -> World {
-    let mut genesis = genesis_of_495().with_live_settings().with_revision(revision);
+    let mut genesis = under(revision, dev_genesis()).with_live_settings();
     genesis.subnets[0].emission.tao_reservoir = Spelled::new(5_000);
     genesis.subnets[0].emission.alpha_reservoir = Spelled::new(7_000);
     let chain = MemoryChain::new(&genesis).expect("it builds");
@@ -24,7 +24,7 @@ fn world(revision: Revision) -> World {
 
 /// Checks the functions that read the records.
 pub(super) fn records(world: &mut World) {
-    world.chain = MemoryChain::new(&genesis_of_495()).expect("it builds");
+    world.chain = MemoryChain::new(&dev_genesis()).expect("it builds");
     world.mine(1);
     world.native("//val-a", &Call::SetWeights { netuid: 1, uids: vec![3], values: vec![1], version_key: 0 });
     world.mine(45);
@@ -86,7 +86,7 @@ fn only_a_corrected_development_network_has_the_create2_deployer() {
         (Revision::LATEST, false, None),
         (Revision::FIRST, true, None),
     ] {
-        let genesis = crate::Genesis { dev, ..genesis_of_495().with_revision(revision) };
+        let genesis = crate::Genesis { dev, ..under(revision, dev_genesis()) };
         let state = MemoryChain::new(&genesis).expect("it builds").state;
         let hash = contracts::code_info(&state, deployer).map(|(_, hash)| hash.to_string());
         assert_eq!(hash.as_deref(), expected);
@@ -106,7 +106,7 @@ fn an_owner_without_a_part_of_the_split_has_no_cut() {
     for (revision, part, has_cut) in
         [(Revision::FIRST, 0u64, 1), (Revision::LATEST, 0, 0), (Revision::LATEST, 1, 1)]
     {
-        let mut genesis = genesis_of_495().with_revision(revision);
+        let mut genesis = under(revision, dev_genesis());
         genesis.subnets[0].params.insert("split_owner".into(), part.into());
         let chain = MemoryChain::new(&genesis).expect("it builds");
         let mut world = World { chain, precompile: 0x803, checked: BTreeSet::new() };

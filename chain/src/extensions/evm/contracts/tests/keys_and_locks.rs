@@ -198,7 +198,6 @@ fn delegation(world: &mut World) {
 fn moves_and_baskets(world: &mut World) {
     let mut genesis = dev_genesis();
     genesis.params.insert("all_precompiles".to_owned(), true.into());
-    genesis.runtime = Some(Runtime::up_to(495));
     world.chain = MemoryChain::new(&genesis).expect("it builds");
     let (hotkey, other, me, bob) = (account("//val-b"), account("//val-a"), ME.account(), account("//Bob"));
     world.native("//Bob", &Call::Transfer { to: me, amount: Tao::whole(1_000) });

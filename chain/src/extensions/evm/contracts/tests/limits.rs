@@ -4,11 +4,11 @@ use super::*;
 use crate::{
     CallError::{self, *},
     contracts, hooks,
-    testing::newest_chain,
+    testing::chain,
 };
 
 fn world(precompile: u16) -> World {
-    let mut world = World { chain: newest_chain(), precompile, checked: BTreeSet::new() };
+    let mut world = World { chain: chain(), precompile, checked: BTreeSet::new() };
     world.native("//Bob", &Call::DevSetParam { netuid: None, param: ParamId::all_precompiles, value: 1 });
     world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
     world
@@ -27,7 +27,7 @@ fn error_of(execution: &Execution) -> Option<CallError> {
 
 #[test]
 fn the_chain_id_the_price_and_the_gas_of_a_message() {
-    let state = newest_chain().state;
+    let state = chain().state;
     let good = Message {
         chain_id: 1337,
         to: Some(ME),
@@ -48,7 +48,7 @@ fn the_chain_id_the_price_and_the_gas_of_a_message() {
 
 #[test]
 fn a_heavy_message_has_more_than_a_third_of_the_gas_of_a_block() {
-    let chain = newest_chain();
+    let chain = chain();
     let settings = params::settings(&chain.state);
     let with_gas = |gas_limit| {
         let message = Message { chain_id: 1337, to: Some(ME), gas_limit, ..Message::default() };
@@ -137,7 +137,7 @@ fn the_input_of_a_precompile_has_at_most_512_kib() {
 
 #[test]
 fn a_network_with_only_the_first_precompiles_lacks_later_functions() {
-    let chain = crate::testing::chain_of(crate::params::revisions::Revision::FIRST);
+    let chain = crate::testing::chain_of_revision(crate::params::revisions::Revision::FIRST);
     let mut world = World { chain, precompile: 0x805, checked: BTreeSet::new() };
     world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
 
@@ -151,7 +151,7 @@ fn a_network_with_only_the_first_precompiles_lacks_later_functions() {
 #[test]
 fn since_608_what_is_left_out_reverts_with_an_error_that_names_taonet() {
     let left_out = [(0x804, "swapColdkey(bytes32)"), (0x814, "getGammaEnabled()")];
-    let errors = [crate::testing::chain(), crate::testing::newest_chain()].map(|chain| {
+    let errors = [crate::testing::chain(), crate::testing::chain()].map(|chain| {
         let mut world = World { chain, precompile: 0, checked: BTreeSet::new() };
         world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
         left_out.map(|(precompile, signature)| {
@@ -180,7 +180,7 @@ fn the_addresses_of_eip_55_have_valid_checksums() {
 
 #[test]
 fn a_block_covers_only_the_gas_that_earlier_messages_have_left() {
-    let chain = newest_chain();
+    let chain = chain();
     let settings = params::settings(&chain.state);
     let with_gas = |gas_limit| {
         let message = Message {

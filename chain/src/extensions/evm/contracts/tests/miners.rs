@@ -1,4 +1,4 @@
-//! Checks the functions for Null consensus, collateral, proof of work and liquid alpha's mode, under runtime 495.
+//! Checks the functions for Null consensus, collateral, proof of work and liquid alpha's mode.
 
 use super::{ME, World, owners::own_a_subnet};
 use crate::{

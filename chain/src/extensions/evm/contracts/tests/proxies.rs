@@ -145,7 +145,7 @@ fn the_first_revision_cannot_pass_register_to_a_proxy() {
     let real = account("//Alice");
     let register = ([7u8, 6], 1u16, [0u64; 2], vec![0u8; 32], account("//new"), real).encode();
     for (revision, error) in [(Revision::FIRST, "UndecodableCall"), (Revision::LATEST, "NotProxy")] {
-        let mut genesis = dev_genesis().with_revision(revision);
+        let mut genesis = crate::testing::under(revision, dev_genesis());
         genesis.params.insert("all_precompiles".to_owned(), true.into());
         let chain = MemoryChain::new(&genesis).expect("it builds");
         let mut world = World { chain, precompile: 0x80b, checked: BTreeSet::new() };
@@ -189,7 +189,7 @@ fn a_contract_makes_no_development_call_even_as_a_proxy_of_governance() {
 
 #[test]
 fn a_contract_cannot_swap_a_coldkey_that_has_a_guard() {
-    let mut genesis = crate::testing::newest_genesis();
+    let mut genesis = crate::testing::dev_genesis();
     genesis.params.insert("all_precompiles".to_owned(), true.into());
     let chain = MemoryChain::new(&genesis).expect("it builds");
     let mut world = World { chain, precompile: 0x80b, checked: BTreeSet::new() };

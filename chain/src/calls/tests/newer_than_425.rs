@@ -1,9 +1,9 @@
-//! Tests of the smaller rules of runtime 495. Where it helps, a test also shows what runtime 425 does.
+//! Tests of smaller rules that runtime 425 lacks. Where it helps, a test also shows what that runtime does.
 
 use super::{properties::Bare, *};
 use crate::{
     call::Field,
-    extensions::baskets::tests::genesis_495,
+    extensions::baskets::tests::two_subnets,
     ledger::{baskets, burned, epochs::Earnings, subnets::Pending, suspension},
     params::runtimes::Runtime,
     step::step_observed,
@@ -14,13 +14,10 @@ use std::assert_matches;
 
 const TAO: u64 = 1_000_000_000;
 
-/// The same network under runtime 425 and under runtime 495.
+/// The same network under runtime 425 and under the newest one.
 fn chains() -> [MemoryChain; 2] {
-    [425, 495].map(|runtime| {
-        let mut genesis = genesis_495();
-        genesis.runtime = Some(Runtime::up_to(runtime));
-        MemoryChain::new(&genesis).expect("the genesis builds")
-    })
+    [Runtime::FIRST, Runtime::LATEST]
+        .map(|runtime| MemoryChain::new(&two_subnets().with_runtime(runtime)).expect("the genesis builds"))
 }
 
 fn both() -> [Bare; 2] {
