@@ -196,8 +196,7 @@ fn is_copied(source: &Source, id: ParamId, item: &str) -> bool {
         _ if OPTIONAL.contains(&id) => source.has_optional(item),
         // Baskets have replaced the automatic claims.
         ParamId::num_root_claims => !source.runtime().baskets,
-        // Version 0.1.0 of taonet has a fixed limit, and does not show it.
-        ParamId::max_mechanism_count => !source.is_taonet() || source.has(item),
+        ParamId::max_mechanism_count => true,
         // Older runtimes have this switch too, but without effect.
         ParamId::pow_registration_allowed => {
             source.has_newer(|rules| rules.has(id), "LastPowRegistrationBlock")

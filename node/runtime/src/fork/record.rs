@@ -158,11 +158,6 @@ fn commitments(source: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<ForkC
 /// The timelocked commitments of a neuron that have been revealed.
 fn revealed(source: &Source, netuid: u16, uid: u16, hotkey: &AccountId) -> Vec<ForkRevealed> {
     const NAME: &str = "Commitments.RevealedCommitments";
-    // Version 0.1.0 of taonet has no timelocked commitments.
-    if source.is_taonet() && !source.has(NAME) {
-        return Vec::new();
-    }
-
     let mut all: Vec<(Vec<u8>, u64)> = source.get(NAME, &(netuid, hotkey));
     if all.extract_if(.., |(payload, _)| payload.len() > MAX_TIMELOCKED_FIELD_BYTES).count() > 0 {
         source.note_on(

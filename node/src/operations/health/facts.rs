@@ -2,15 +2,12 @@
 //!
 //! The `Observer` fills in most fields from the replica, and the `Monitor` adds the name and the connections. Facts
 //! are sent in Borsh to peers and to the command line, so after any change of the fields, other versions cannot
-//! decode them. A peer is then known only by its connection, and a client can fall back on `Facts::of_status`.
+//! decode them. A peer is then known only by its connection, and a client gets an error.
 
 use super::key_check::KeyCheck;
-use crate::rpc::convert;
 use borsh::{BorshDeserialize, BorshSerialize};
-use std::time::UNIX_EPOCH;
-use taonet_api::proto;
 use taonet_chain::{
-    AccountId, Authority, AuthoritySet, Hash, genesis::Timing, ledger::authorities::JailTerm,
+    AccountId, AuthoritySet, Hash, genesis::Timing, ledger::authorities::JailTerm,
 };
 use taonet_consensus::Production;
 use taonet_p2p::DialFailure;
@@ -128,49 +125,5 @@ impl Facts {
     /// Whether both nodes follow the same branch of the same network.
     pub(super) fn shares_chain(&self, other: &Facts) -> bool {
         (self.genesis, self.branch) == (other.genesis, other.branch)
-    }
-
-    /// Builds the facts of a node of another version from its status, which lacks some of them. Returns `None` if an
-    /// account or a hash is invalid.
-    pub fn of_status(status: proto::Status, control: &proto::Control) -> Option<Facts> {
-        let wall = u64::try_from(UNIX_EPOCH.elapsed().ok()?.as_millis()).ok()?;
-        let clock_ms = if status.dev { control.clock_ms } else { wall };
-
-        let is_block_requested = control.horizon.max(control.started) > control.height;
-        let (production, due_ms) = match control.production() {
-            proto::Production::Interval => (
-                Production::Interval,
-                clock_ms.checked_sub(status.timestamp_ms.saturating_add(status.slot_ms)),
-            ),
-            proto::Production::Manual => {
-                (Production::Manual { horizon: control.horizon }, is_block_requested.then_some(0))
-            }
-            proto::Production::Instant => (Production::Instant, is_block_requested.then_some(0)),
-        };
-
-        let seat = |authority: &proto::Authority| {
-            Some(Authority { id: authority.account.parse().ok()?, power: authority.power })
-        };
-
-        Some(Facts {
-            account: status.node_id.parse().ok()?,
-            genesis: convert::hash(&status.genesis).ok()?,
-            branch: control.branch,
-            height: status.height,
-            hash: convert::hash(&status.hash).ok()?,
-            block_ms: status.timestamp_ms,
-            clock_ms,
-            drift_ms: Timing::MAINNET.max_drift_ms,
-            patience_ms: patience_ms(&Timing::MAINNET),
-            production,
-            authorities: AuthoritySet::new(status.authorities.iter().map(seat).collect::<Option<Vec<_>>>()?),
-            may_vote: true,
-            round: status.round,
-            due_ms,
-            mempool: status.mempool,
-            connected: status.connected.iter().map(|peer| peer.parse().ok()).collect::<Option<_>>()?,
-            name: status.name,
-            ..Facts::default()
-        })
     }
 }
