@@ -1,7 +1,8 @@
 // Writes the table of exceptions into the specification. With `--check`, it only fails if that would change the page.
+// It also fails if the page has no link to a section with a deviation.
 
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { EXCEPTIONS } from "./src/exceptions.js";
 import { exitWith } from "./src/exit.js";
@@ -10,6 +11,7 @@ import { exitWith } from "./src/exit.js";
 
 const PAGE = "docs/spec/compared.md";
 const TABLE = /(?<=<!-- exceptions -->\n).*(?=<!-- end of exceptions -->)/s;
+const DEVIATION = /\*\*Deviations?:\*\*|^[\d. ]+Deviations\n/;
 
 /** @param {Exception} exception */
 function rowOf({ items, reason, isExcluded, accepts }) {
@@ -18,11 +20,33 @@ function rowOf({ items, reason, isExcluded, accepts }) {
   return `| ${cells.join(" | ")} |\n`;
 }
 
+/**
+ * The sections of the specification that mark a deviation, as links from the page.
+ * @param {string} folder
+ */
+function deviations(folder) {
+  return globSync("*.md", { cwd: folder }).flatMap((name) => {
+    const sections = readFileSync(join(folder, name), "utf8").split(/^#+ /m);
+    const headings = sections
+      .filter((section) => DEVIATION.test(section))
+      .map((section) => section.split("\n")[0]);
+    return headings.map(
+      (heading) =>
+        `(${name}#${heading
+          .toLowerCase()
+          .replaceAll(/[^\w ]/g, "")
+          .replaceAll(" ", "-")})`,
+    );
+  });
+}
+
 await exitWith(async () => {
   const { values } = parseArgs({ options: { check: { type: "boolean" } } });
   const file = join(import.meta.dirname, "../../..", PAGE);
   const page = readFileSync(file, "utf8");
   if (!TABLE.test(page)) throw new Error(`${PAGE} has lost the comments around its table of exceptions`);
+  const unlisted = deviations(dirname(file)).filter((link) => !page.includes(link));
+  if (unlisted.length) throw new Error(`add ${unlisted.join(", ")} to the deviations in ${PAGE}`);
 
   const current = page.replace(
     TABLE,

@@ -28,6 +28,11 @@ const PLANTS = [
     item: "storage PendingValidatorEmission",
   },
   { what: "a stake", override: "Swap.FeeRate[2]=34", item: "storage TotalHotkeyAlpha" },
+  {
+    what: "a basket",
+    override: "RootClaimableThreshold[0]=4294967296000000000000",
+    item: "storage BasketShares",
+  },
   { what: "a verdict", override: "NetworkRegistrationAllowed[2]=false", item: "result of burned_register" },
 ];
 const ONLY_SETUP = ["--subjects", "transfers", "--blocks", "0"];
@@ -106,9 +111,8 @@ async function compare(seeds, run) {
   return onAllCores(seeds, async (seed) => {
     const summary = await run(String(seed));
     const verdict = summary.differing ? `${summary.differing} ITEMS DIFFER` : "equal";
-    console.error(
-      `lockstep: seed ${seed} (${summary.settings}): ${verdict} in ${summary.calls} calls and ${summary.epochs} epochs; ${++done} of ${seeds.length} done`,
-    );
+    const size = `${summary.settings}, ${summary.calls} calls, ${summary.epochs} epochs`;
+    console.error(`lockstep: seed ${seed} (${size}): ${verdict}; ${++done} of ${seeds.length} done`);
     if (summary.differing) console.log(`Seed ${seed}:\n\n${asText(summary)}\n`);
     return summary;
   });
