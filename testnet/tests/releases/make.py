@@ -15,7 +15,7 @@ The result is `stored.tar.xz` in the release's folder:
     reported.json   commands, each with what the released program answered
 
 Since 0.11.0, `project.tar.xz` has a user's home with a project, and a kept network whose program has saved files. The
-paths in it begin with /FOLDER.
+paths in it begin with /FOLDER, and that of the program with /PROGRAMS.
 
 This script and story.txt are for the newest release; fixtures are never made again. Those of 6c52541 were written by
 the next commit, c036c0e. It has the same formats, and uses the system's RocksDB.
@@ -46,7 +46,7 @@ PROGRAM, RELEASE = Path(sys.argv[1]).resolve(), HERE / sys.argv[2]
 SENDER = Account.from_key("11" * 32)
 PLACES = {
     "netuid": ["0", "1", "2"],
-    "coldkey": [f"//{name}" for name in "Alice Two Dave Rich New Renewed Leaving Disputing".split()],
+    "coldkey": [f"//{name}" for name in "Alice Two Dave Rich New Renewed Leaving".split()],
     "hotkey": ["//val-a", "//val-b", "//second", "//child", "//worker2"],
     "block": [],
     "height": [],
@@ -337,6 +337,7 @@ def keep_project(folder: Path) -> None:
         os.utime(file, (10**9, 10**9))
 
     user = {"PATH": f"{PROGRAM.parent}:{os.defpath}", "HOME": str(folder), "TAONET_HOME": str(folder / "home")}
+    user["GREETING"] = "hello"
     try:
         start = [PROGRAM, *"up --detach --name lab --sdk-port 0 --setup subnet.toml".split()]
         subprocess.run(start, cwd=project, env=user, check=True)
@@ -352,16 +353,18 @@ def keep_project(folder: Path) -> None:
     os.renames(root / folder.relative_to("/"), root / "FOLDER")
     for file in folder.rglob("*.json"):
         file.write_text(file.read_text().replace(str(folder), "/FOLDER"))
+    stored = folder / "home/lab/.environment"
+    stored.write_text(stored.read_text().replace(str(folder), "/FOLDER").replace(str(PROGRAM.parent), "/PROGRAMS"))
     with tarfile.open(RELEASE / "project.tar.xz", "w:xz") as archive:
         archive.add(folder, ".", filter=anonymous)
 
 
 def pack(folder):
-    """Packs the files without logs, and without the paths and the owner that they have on this computer."""
+    """Packs the files without logs and the shell's variables, and without the paths and the owner that they have here."""
     Path("reported.json").write_text(json.dumps(reported))
     with tarfile.open(RELEASE / "stored.tar.xz", "w:xz") as archive:
         for file in sorted(Path().rglob("*")):
-            if file.name.startswith("LOG") or file.name == "log":
+            if file.name.startswith("LOG") or file.name in ("log", ".environment"):
                 continue
             if file.suffix == ".json":
                 file.write_text(file.read_text().replace(f"{folder}/", "").replace(str(RELEASE), "."))

@@ -33,7 +33,7 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 13, "{names:?}");
+    assert!(names.len() >= 14, "{names:?}");
     names
 }
 
@@ -49,8 +49,14 @@ fn revision(release: &str) -> u64 {
         "0.3.0" => 2,
         "0.4.0" => 3,
         "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" | "0.9.0" | "0.10.0" | "0.11.0" | "0.12.0" => 4,
+        "0.13.0" => 5,
         _ => panic!("add the revision of {release}"),
     }
+}
+
+/// The newest runtime of a release. The first two had only 425, whose parameters have the same values under 495.
+fn runtime(release: &str) -> u16 {
+    if revision(release) < 5 { 495 } else { 608 }
 }
 
 /// The defaults that a release gave to new networks.
@@ -271,7 +277,9 @@ kept_networks! {
     exhaustive_the_kept_network_of_0_10_0_has_its_values_and_goes_on "0.10.0";
     #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
     exhaustive_the_kept_network_of_0_11_0_has_its_values_and_goes_on "0.11.0";
-    the_kept_network_of_0_12_0_has_its_values_and_goes_on "0.12.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_12_0_has_its_values_and_goes_on "0.12.0";
+    the_kept_network_of_0_13_0_has_its_values_and_goes_on "0.13.0";
 }
 
 fn has_its_values_and_goes_on(release: &str) {
@@ -302,11 +310,12 @@ fn has_its_values_and_goes_on(release: &str) {
     neurons_work(&stored);
 }
 
-/// Uses the key file, the announcements and the commits that the release left.
+/// Uses the key file, the prepared swap and the commits that the release left.
 fn finish_what_was_begun(stored: &Stored, release: &str) {
     stored.run("tx transfer --to saved --amount 2");
     stored.run("tx transfer --to //New --amount 1 --key saved");
-    stored.run("tx swap-coldkey-announced //Successor --key //Leaving");
+    let swap = if runtime(release) == 608 { "swap-coldkey-now" } else { "swap-coldkey-announced" };
+    stored.run(&format!("tx {swap} //Successor --key //Leaving"));
     stored.run("dev warp --epochs 1 --netuid 2");
     stored.run("tx reveal-weights --netuid 2 --uids 1,2 --weights 1,4 --salt 7,8 --key //second");
     let height = number(&stored.run("dev mine 25"), "height");
@@ -458,7 +467,7 @@ fn resumes_with_its_guest_node(release: &str) {
 #[test]
 #[cfg(target_os = "linux")]
 fn an_exported_network_has_its_values_and_goes_on() {
-    for release in ["0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0", "0.12.0"] {
+    for release in ["0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0", "0.12.0", "0.13.0"] {
         export_has_its_values_and_goes_on(release);
     }
 }
@@ -507,7 +516,8 @@ fn exhaustive_a_network_file_gives_the_same_parameters_and_keys() {
         fs::remove_dir_all(&stored.network).expect("removed");
         // The oldest files name no runtime, and the newest one has another `share_rule`.
         let file = folder(&release).join("network.toml");
-        stored.home.up_in_real_time(&["--setup", &file.to_string_lossy(), "--runtime", "495"]);
+        let runtime = runtime(&release).to_string();
+        stored.home.up_in_real_time(&["--setup", &file.to_string_lossy(), "--runtime", &runtime]);
         // The network was running, so the height and most of the metagraph are uncertain.
         for index in [0, 1] {
             stored.reported["setup"][index][1].as_object_mut().expect("an object").remove("height");

@@ -1,6 +1,6 @@
 //! A kept network resumes with the files that its program saved under a release.
 
-use super::{Stored, folder, releases};
+use super::{Stored, folder, releases, revision};
 use crate::support::home::{Home, TAONET, said, until};
 use serde_json::{Value, json};
 use std::{
@@ -37,6 +37,11 @@ fn replace_value(file: &Path, pointer: &str, value: Value) {
     fs::write(file, serde_json::to_string_pretty(&json).expect("JSON")).expect("written");
 }
 
+/// The value by which a network recognizes one of its own files.
+fn fingerprint(file: &fs::Metadata) -> String {
+    format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec())
+}
+
 /// Unpacks the user's home, and makes its network look as if it had been created there.
 fn unpack(release: &str, home: &Path) -> Stored {
     let mut tar = Command::new("tar");
@@ -63,9 +68,18 @@ fn unpack(release: &str, home: &Path) -> Stored {
     for (file, pointer) in [("m/coldkeypub.txt", "/neurons/0/origin"), (SERVICE_MARKER, "/services/0/origin")]
     {
         if let Ok(file) = network.join(file).metadata() {
-            let origin = format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec());
-            replace_value(&network.join("network.json"), pointer, json!(origin));
+            replace_value(&network.join("network.json"), pointer, json!(fingerprint(&file)));
         }
+    }
+
+    // Since 0.13.0, a network has the environment of `up`, after the fingerprint of its last start.
+    if let Ok(stored) = fs::read_to_string(network.join(".environment")) {
+        let (_, variables) = stored.split_once('\0').expect("variables");
+        let programs = Path::new(TAONET).parent().expect("a folder").to_string_lossy();
+        let variables =
+            variables.replace(PLACEHOLDER, &home.to_string_lossy()).replace("/PROGRAMS", &programs);
+        let start = fingerprint(&network.join("supervisor.lock").metadata().expect("a lock"));
+        fs::write(network.join(".environment"), format!("{start}\0{variables}")).expect("written");
     }
 
     Stored { home: networks, network, reported: Value::Null }
@@ -102,6 +116,9 @@ fn a_program_finds_the_files_that_it_has_saved_and_the_users_edits() {
         if release != "0.11.0" {
             // The service finds both of its files through the stored variables.
             expected.push((miner.join("workdir/migrated"), "1\n2\n"));
+        }
+        if revision(&release) >= 5 {
+            expected.push((miner.join("workdir/greetings"), "hello\nhello\n"));
         }
         for (file, text) in expected {
             let has_text = || fs::read_to_string(&file).is_ok_and(|found| found == text);
