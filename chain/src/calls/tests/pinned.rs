@@ -19,7 +19,7 @@ use crate::{
     },
     params::{revisions::Revision, runtimes::Runtime},
     roles::payments::ChannelView,
-    testing::extrinsic,
+    testing::{extrinsic, genesis_of},
 };
 use CallError::*;
 use parity_scale_codec::{Compact, Encode};
@@ -653,4 +653,51 @@ fn revision_4_has_the_results_of_0_12_0() {
         "07da45f6281e49f311c81dd8ab254662c8ba5dbe6a8697eb810937e4586898ab",
     ];
     assert_eq!(Run::through(&genesis, 113, &[dissolution]).roots(), roots);
+}
+
+/// What runtime 608 has added: pools that mature and pay a tax, a split that burns, and coldkey swaps at once.
+fn rules_of_608(run: &mut Run) {
+    run.set(ParamId::pool_liquidity_tax_bps, 1_800);
+    run.set(ParamId::flow_price_maturity_lambda, 1 << 64);
+    run.set(ParamId::flow_price_liquidity_k, 1_000_000_000_000);
+    run.ok("//Eve", Call::AddStake { hotkey: account("//val-a"), netuid: 1, amount: Tao::whole(500) });
+    run.ok("//Eve", Call::RemarkWithEvent { bytes: vec![7] });
+
+    let half = taonet_subnets::emission::split::WHOLE / 2;
+    let rest = taonet_subnets::emission::split::WHOLE - half;
+    run.ok("//Alice", Call::SetEmissionSplit { netuid: 2, slots: vec![(0, rest), (3, half)] });
+    run.wait(25);
+    run.saw(|event| matches!(event, Event::PoolLiquidityTaxed { .. }));
+
+    run.ok("//Three", Call::AllowColdkeySwapFrom { source_coldkey: Some(account("//Four")) });
+    run.ok("//Four", Call::SwapColdkeyNow { new_coldkey: account("//Three") });
+    run.saw(|event| matches!(event, Event::ColdkeySwapped { .. }));
+}
+
+#[test]
+fn revision_5_has_the_results_of_0_13_0() {
+    let revision: Revision = "5".parse().expect("a revision");
+    let mut genesis = genesis_of(608).with_revision(revision).for_new_network();
+    genesis.params.insert(header::SETTING.to_owned(), ParamText("true".to_owned()));
+    genesis.subnets.push(GenesisSubnet { netuid: 2, ..genesis.subnets[0].clone() });
+    let parts = [
+        collateral,
+        proof_of_work,
+        null_consensus,
+        baskets,
+        stake_moves,
+        proxies,
+        timelocks,
+        batches,
+        contracts,
+        deposits,
+        rules_of_608,
+        corrected_calls,
+    ];
+
+    let roots = [
+        "94715a4beffe23aa1190dd53a29a7ed43a2279236f1020462b2adbdcff8ab797",
+        "6923fae329a8930772508c4e695d67ec1dcdb7aae29382dfbbde5b5a8af0041d",
+    ];
+    assert_eq!(Run::through(&genesis, 608_001, &parts).roots(), roots);
 }
