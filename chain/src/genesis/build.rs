@@ -494,9 +494,8 @@ mod tests {
         call::SubnetIdentity,
         ledger::{accounts, issuance, params, subnets},
         memory::MemoryChain,
-        params::revisions::Revision,
         query,
-        testing::{account, chain, dev_genesis, dev_genesis_with},
+        testing::{account, chain, dev_genesis},
         violations,
     };
     use taonet_subnets::amount::Tao;

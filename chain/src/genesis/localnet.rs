@@ -9,8 +9,8 @@
 //! `Genesis::localnet`. Parameters are raw integers, so amounts are in RAO. All values are part of the genesis hash.
 
 use super::{
-    CopiedEmission, ForkSource, Genesis, GenesisAccount, GenesisNeuron, GenesisOwner, GenesisRoot,
-    GenesisStake, GenesisSubnet, ParamTexts, Timing,
+    CopiedEmission, Genesis, GenesisAccount, GenesisNeuron, GenesisOwner, GenesisRoot, GenesisStake,
+    GenesisSubnet, ParamTexts, Timing,
     presets::{DevOptions, dev_account, sr25519_account, texts},
 };
 use crate::{
@@ -151,7 +151,7 @@ mod tests {
         contracts::{self, Message},
         ledger::{accounts, contracts::chain_id, invariants::violations, params},
         memory::MemoryChain,
-        params::{NetworkParams, SubnetParams, revisions::Revision},
+        params::{NetworkParams, SubnetParams},
         query,
     };
 

@@ -142,7 +142,7 @@ const SETTERS: &str = "
 #[test]
 fn setters() {
     let mut networks = Vec::new();
-    for runtime in &Runtime::ALL {
+    for runtime in Runtime::ALL {
         for revision in [Revision::FIRST, Revision::LATEST].into_iter().filter(|one| runtime.runs_under(*one))
         {
             networks.push((runtime.number.to_string(), revision, network(runtime, revision)));

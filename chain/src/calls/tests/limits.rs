@@ -39,7 +39,7 @@ pub(crate) fn network(settings: &str) -> Bare {
 }
 
 /// The same network under the runtime with this number.
-fn network_of(runtime: u32, settings: &str) -> Bare {
+pub(crate) fn network_of(runtime: u32, settings: &str) -> Bare {
     start(&two_subnets().with_runtime(Runtime::up_to(runtime)), settings)
 }
 

@@ -164,7 +164,7 @@ fn with_root(net: &mut Bare, change: impl FnOnce(&mut SubnetParams)) {
 
 #[test]
 fn a_slot_on_root_costs_tao_and_lends_to_every_owner() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     net.next_block();
     assert_eq!(net.call("//nobody", &join_root("//new")), Err(CallError::InsufficientTaoBalance));
     let (price, issued) = (net.subnet(ROOT).burn, issuance::issuance(&net.state).total);
@@ -182,7 +182,7 @@ fn a_slot_on_root_costs_tao_and_lends_to_every_owner() {
 
 #[test]
 fn a_full_root_replaces_the_poorest_member_that_is_not_immune() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     with_root(&mut net, |root| {
         (root.max_allowed_uids, root.immunity_period, root.target_registrations) = (4, 3, 9);
     });
@@ -206,7 +206,7 @@ fn a_full_root_replaces_the_poorest_member_that_is_not_immune() {
 
 #[test]
 fn the_registrations_of_root_are_limited_per_tempo() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     with_root(&mut net, |root| (root.tempo, root.target_registrations) = (5, 1));
     let results = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10].map(|number| {
         net.next_block();
@@ -265,7 +265,7 @@ fn the_owner_of_a_hotkey_without_stakers_gets_its_dividends() {
 
 #[test]
 fn only_members_of_root_get_root_dividends() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     net.must("//Eve", Call::AddStake { hotkey: account("//m5"), netuid: ROOT, amount: Tao::whole(1_000) });
     net.must("//Eve", Call::AddStake { hotkey: account("//m5"), netuid: 1, amount: Tao::whole(1) });
     let (before, mut member) = (net.subnet(1).alpha_out, net.clone());
@@ -305,7 +305,7 @@ fn a_parent_below_the_threshold_lends_nothing() {
 
 #[test]
 fn the_owner_hotkey_lends_on_its_subnet_whatever_its_stake() {
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     net.change(|state| with_network(state, |network| network.stake_threshold = u64::MAX));
     lend(&mut net, "//val-a", "//m4");
     net.must(
@@ -365,7 +365,7 @@ fn a_coldkey_uses_at_most_256_hotkeys() {
 fn burned_alpha_is_counted() {
     let burn = Call::BurnAlpha { hotkey: account("//val-b"), amount: Alpha::whole(3), netuid: 1 };
     let recycle = Call::RecycleAlpha { hotkey: account("//val-b"), amount: Alpha::whole(5), netuid: 1 };
-    let mut net = Bare::of_495();
+    let mut net = Bare::with_two_subnets();
     for call in [burn, recycle] {
         net.must("//Two", call);
     }

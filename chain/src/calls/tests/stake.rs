@@ -453,7 +453,7 @@ fn a_small_nomination_that_is_paid_out_takes_its_lock_along() {
 }
 
 #[test]
-fn under_runtime_608_a_small_nomination_stays_while_it_is_locked() {
+fn a_small_nomination_stays_while_it_is_locked() {
     let base = crate::testing::chain().state;
     let mut state = Overlay::new(&base);
     let (hotkey, eve) = (account("//val-b"), account("//Eve"));

@@ -330,8 +330,8 @@ fn collateral_without_its_stake_is_a_violation() {
 }
 
 #[test]
-fn under_runtime_608_alpha_is_either_locked_or_collateral_and_all_that_is_bought_is_collateral() {
-    let mut chain = start(&genesis(608, &[]));
+fn alpha_is_either_locked_or_collateral_and_all_that_is_bought_is_collateral() {
+    let mut chain = start(&genesis(&[]));
     chain.edit(|state| subnets::update(state, 1, |subnet| subnet.moving_price = I96F32::from_int(10)));
     chain.succeeds(MINER, Call::TryAssociateHotkey { hotkey: account(HOTKEY) });
     let lock = |amount| Call::LockStake { hotkey: account(HOTKEY), netuid: 1, amount };

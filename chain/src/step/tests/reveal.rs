@@ -391,10 +391,10 @@ fn parents_of_a_child_without_dividends_are_listed_with_zero() {
 }
 
 #[test]
-fn a_takeover_needs_a_tenth_of_the_alpha_and_under_runtime_495_more_than_18_percent() {
-    for (runtime, most) in [(425, 18_000_000), (495, 9_999_999)] {
+fn a_takeover_needs_more_than_18_percent_of_the_alpha_and_under_runtime_425_a_tenth() {
+    for (runtime, most) in [(425, 18_000_000), (608, 9_999_999)] {
         // A lock for the owner's hotkey has its full conviction at once, so the amounts are exact.
-        let mut chain = crate::calls::tests::limits::network(runtime, "takeover_age=0");
+        let mut chain = crate::calls::tests::limits::network_of(runtime, "takeover_age=0");
         chain.ok("//Alice", Call::DevSetSubnetOwner { netuid: NETUID, owner: account("//Eve") });
         chain.ok(
             "//Alice",

@@ -78,7 +78,7 @@ fn tables_with(chain: &Bare, uri: &str) -> BTreeSet<&'static str> {
 
 #[test]
 fn a_swapped_hotkey_leaves_only_its_lineage() {
-    for runtime in &Runtime::ALL {
+    for runtime in Runtime::ALL {
         // The coldkey that holds the baskets keeps the old hotkey in its list.
         let left = if runtime.baskets { "HOTKEY_LINEAGE STAKING" } else { "HOTKEY_LINEAGE" };
         let mut chain = busy_under(runtime);
@@ -97,7 +97,7 @@ fn a_swapped_hotkey_leaves_only_its_lineage() {
 
 #[test]
 fn a_swapped_coldkey_leaves_only_its_lineage() {
-    for runtime in &Runtime::ALL {
+    for runtime in Runtime::ALL {
         let mut chain = busy_under(runtime);
         let before = tables_with(&chain, "//Ferdie");
         chain.must(
@@ -135,7 +135,7 @@ fn a_deregistered_hotkey_loses_its_addresses_and_commitments() {
 
 #[test]
 fn a_dissolved_subnet_leaves_no_entries_whether_it_takes_one_block_or_several() {
-    for runtime in &Runtime::ALL {
+    for runtime in Runtime::ALL {
         let are_slow = busy_under(runtime).each([250_000, 100], |chain, cost| {
             chain.with_limits(|limits| limits.block_cost = cost);
             chain.must("//Alice", Call::DissolveNetwork { netuid: 1 });

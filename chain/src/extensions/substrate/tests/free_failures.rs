@@ -7,7 +7,10 @@ use crate::{
     calls::tests::*,
     extensions::substrate::free_failures::{MAX_PER_BLOCK, MAX_PER_SIGNER},
     extrinsic::SPEC_VERSION,
-    params::{revisions::Revision, runtimes::Runtime},
+    params::{
+        revisions::{Revision, RuntimeName},
+        runtimes::Runtime,
+    },
     testing::{change, extrinsic},
 };
 use parity_scale_codec::{Compact, Encode};
@@ -81,43 +84,47 @@ fn fate(chain: &mut MemoryChain, signer: &str, call: &[u8]) -> String {
     }
 }
 
-/// Settings | signer | call | error | its fate under 425 | under 495, with another error if there is one.
+/// Settings | signer | call | error | its fate under 425 | under 495 | today. A fate may name another error.
 const CASES: &str = "
-    | //val-a | set | | ok | ok
-    weights_version_key=7 | //val-a | set | IncorrectWeightVersionKey | failed | failed
-    | //val-a | set a bad UID | UidVecContainInvalidOne | failed | failed
-    min_allowed_weights=2 | //val-a | set | WeightVecLengthIsLow | failed | failed
-    | //m2 | set | NeuronNoValidatorPermit | failed | failed
-    | //new | set | HotKeyNotRegisteredInSubNet | failed | refused
-    stake_threshold=1 | //new | set | NotEnoughStakeToSetWeights | refused | refused
-    stake_threshold=1 | //new | set elsewhere | NotEnoughStakeToSetWeights | refused | refused
-    commit_reveal_enabled=1 | //val-a | set | CommitRevealEnabled | failed | refused
-    weights_version_key=7 | //val-a | batch | IncorrectWeightVersionKey | reported | reported
-    | //val-a | commit | CommitRevealDisabled | failed | failed
-    | //val-a | timelock | CommitRevealDisabled | failed | failed
-    commit_reveal_enabled=1 | //val-a | timelock v3 | IncorrectCommitRevealVersion | failed | failed
-    commit_reveal_enabled=1 | //val-a | reveal | NoWeightsCommitFound | refused | refused
-    | //val-a | axon without a port | InvalidPort | refused | refused
-    | //new | evm key | HotKeyNotRegisteredInSubNet | refused | refused
-    | //val-a | evm key | UnableToRecoverPublicKey | failed | failed
-    | //new | commitment | AccountNotAllowedCommit | failed | refused HotKeyNotRegisteredInSubNet
-    commitment_space=1 | //val-a | commitment | SpaceLimitExceeded | failed | failed
-    | //Bob | take | DelegateTakeTooHigh | refused | refused
-    weights_version_key=7 | //Eve | proxied set | IncorrectWeightVersionKey | reported | reported
-    commit_reveal_enabled=1 | //Eve | proxied set | CommitRevealEnabled | reported | refused
-    | //Eve | proxied axon | InvalidPort | reported | refused
-    | //Bob | proxied set | NotProxy | failed | refused";
+    | //val-a | set | | ok | ok | ok
+    weights_version_key=7 | //val-a | set | IncorrectWeightVersionKey | failed | failed | refused
+    | //val-a | set a bad UID | UidVecContainInvalidOne | failed | failed | failed
+    min_allowed_weights=2 | //val-a | set | WeightVecLengthIsLow | failed | failed | failed
+    | //m2 | set | NeuronNoValidatorPermit | failed | failed | refused
+    | //new | set | HotKeyNotRegisteredInSubNet | failed | refused | refused
+    stake_threshold=1 | //new | set | NotEnoughStakeToSetWeights | refused | refused | refused HotKeyNotRegisteredInSubNet
+    stake_threshold=1 | //new | set elsewhere | NotEnoughStakeToSetWeights | refused | refused | refused HotKeyNotRegisteredInSubNet
+    commit_reveal_enabled=1 | //val-a | set | CommitRevealEnabled | failed | refused | refused
+    weights_version_key=7 | //val-a | batch | IncorrectWeightVersionKey | reported | reported | refused
+    | //val-a | commit | CommitRevealDisabled | failed | failed | refused
+    | //val-a | timelock | CommitRevealDisabled | failed | failed | refused
+    commit_reveal_enabled=1 | //val-a | timelock v3 | IncorrectCommitRevealVersion | failed | failed | refused
+    commit_reveal_enabled=1 | //val-a | reveal | NoWeightsCommitFound | refused | refused | refused
+    | //val-a | axon without a port | InvalidPort | refused | refused | refused
+    | //new | evm key | HotKeyNotRegisteredInSubNet | refused | refused | refused
+    | //val-a | evm key | UnableToRecoverPublicKey | failed | failed | refused
+    | //new | commitment | AccountNotAllowedCommit | failed | refused HotKeyNotRegisteredInSubNet | refused HotKeyNotRegisteredInSubNet
+    commitment_space=1 | //val-a | commitment | SpaceLimitExceeded | failed | failed | refused
+    | //Bob | take | DelegateTakeTooHigh | refused | refused | refused
+    weights_version_key=7 | //Eve | proxied set | IncorrectWeightVersionKey | reported | reported | refused
+    commit_reveal_enabled=1 | //Eve | proxied set | CommitRevealEnabled | reported | refused | refused
+    | //Eve | proxied axon | InvalidPort | reported | refused | refused
+    | //Bob | proxied set | NotProxy | failed | refused | refused";
 
 #[test]
 fn an_extrinsic_is_refused_or_fails_as_on_the_public_network() {
     for row in CASES.lines().skip(1) {
         let cells = Vec::from_iter(row.split('|').map(str::trim));
-        let [settings, signer, name, error, of_425, of_495] = cells[..] else { panic!("{row}") };
-        for (runtime, expected) in [(Runtime::FIRST, of_425), (Runtime::up_to(495), of_495)] {
+        let [settings, signer, name, error, of_425, of_495, today] = cells[..] else { panic!("{row}") };
+        for (runtime, expected) in Runtime::ALL.iter().zip([of_425, of_495, today]) {
             let expected =
                 if expected.contains(' ') { expected.into() } else { format!("{expected} {error}") };
             let under = |revision| fate(&mut network(runtime, revision, settings), signer, &encoded(name));
             assert_eq!(under(Revision::LATEST), expected.trim(), "{}: {row}", runtime.number);
+            if runtime == Runtime::LATEST {
+                continue;
+            }
+
             let old = under("2".parse().expect("a revision"));
             assert!(
                 old.starts_with("refused") || ["take", "set"].contains(&name),
@@ -137,14 +144,14 @@ fn only_runtime_425_lets_a_timelocked_commit_come_too_fast() {
     };
     let hidden = "commit_reveal_enabled=1";
     assert_eq!(twice(Runtime::FIRST, hidden, "timelock"), "failed CommittingWeightsTooFast");
-    assert_eq!(twice(Runtime::up_to(495), hidden, "timelock"), "refused CommittingWeightsTooFast");
-    assert_eq!(twice(Runtime::FIRST, hidden, "commit"), "refused CommittingWeightsTooFast");
-    assert_eq!(twice(Runtime::FIRST, "", "set"), "refused SettingWeightsTooFast");
+    assert_eq!(twice(Runtime::LATEST, hidden, "timelock"), "refused CommittingWeightsTooFast");
+    assert_eq!(twice(Runtime::LATEST, hidden, "commit"), "refused CommittingWeightsTooFast");
+    assert_eq!(twice(Runtime::LATEST, "", "set"), "refused SettingWeightsTooFast");
 }
 
 #[test]
 fn revision_2_and_native_transactions_are_refused_with_the_cause() {
-    let outdated = |revision| network(Runtime::FIRST, revision, "weights_version_key=7");
+    let outdated = |revision| network(RuntimeName::Latest.under(revision), revision, "weights_version_key=7");
     let mut old = outdated("2".parse().expect("a revision"));
     assert_eq!(fate(&mut old, "//val-a", &encoded("set")), "refused IncorrectWeightVersionKey");
     let chain = outdated(Revision::LATEST);

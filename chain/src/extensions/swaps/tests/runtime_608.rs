@@ -334,7 +334,7 @@ fn a_real_account_pays_only_for_calls_that_the_grant_allows() {
     chain.ok(OLD, Call::SetRealPaysFee { delegate: account("//Eve"), pays_fee: true });
 
     for (call, expected) in [(buy("//val-b", 1), OLD), (in_batch(pay("//Eve", 1)), "//Eve")] {
-        let body = body(&chain(), "//Eve", as_proxy(call));
+        let body = body(&crate::testing::chain(), "//Eve", as_proxy(call));
         assert_eq!(*payer(&chain.state, &body), account(expected));
     }
 }

@@ -7,7 +7,7 @@ use crate::{
     ethereum::Address,
     ledger::{baskets, children, commits, contracts, epochs, locks, stakes, subnets, swaps},
     memory::MemoryChain,
-    params::{ParamId as Id, runtimes::Runtime},
+    params::ParamId as Id,
     query,
     state::Overlay,
     testing::{account, change, dev_genesis},
