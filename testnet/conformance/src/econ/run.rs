@@ -42,6 +42,7 @@ use taonet_chain::{
         subnets::{self, SubnetState},
     },
     memory::MemoryChain,
+    params::runtimes::Runtime,
     query,
     state::{Overlay, StateRead},
     step::{StepEvent, step_observed},
