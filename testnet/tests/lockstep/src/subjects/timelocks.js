@@ -11,13 +11,16 @@ import { numbers, send, turn } from "./weights.js";
 /** The version of commit-reveal that both chains require. */
 export const VERSION = 4;
 
-/** taonet still takes a round that is this many blocks old, and the runtime does not (docs/spec/compared.md). */
-const OLDEST_IN_TAONET = 32;
+/**
+ * The age of a round that has passed. taonet takes weights for a younger one (docs/spec/compared.md), and the runtime
+ * has no round from before the setup.
+ */
+const PASSED = 34;
 
 /** A round that comes before the reveal's epoch, or in it. Rarely it is too late, or has long passed. */
 function round(/** @type {World} */ world) {
   const next = Number(world.get("System.Number")) + 1;
-  return next + world.random.mostly(world.random.between(0, 15), 1_000, -2 * OLDEST_IN_TAONET);
+  return next + world.random.mostly(world.random.between(0, 15), 1_000, -PASSED);
 }
 
 /**
