@@ -128,7 +128,7 @@ def test_a_fork_equals_its_source(source):
     result = check(source)
     assert (result["block"], result["hash"]) == (20, hash_of(source, 20))
     assert (result["verdict"], result["not_compared"], result["causes"]) == ("equal", [], [])
-    assert list(counts(result).values()) == [5, 5, 6, 5, 2, 2, 2, 2, 2]
+    assert list(counts(result).values()) == [5, 5, 6, 5, 5, 5, 2, 2, 2, 2, 2]
     assert "incentives 5 of 5 equal" in " ".join(fork(source, "--check").stdout.split())
     assert [check(source, "--block", block)["block"] for block in (10, 19, 20)] == [10, 10, 20]
     assert check(source, "--block", 9)["error"]["name"] == "NoEpoch"
@@ -214,6 +214,46 @@ def test_what_the_source_lacks_is_not_called_equal(source, key):
     assert "dividends not compared" in text and "TAO into pools not compared" in text and "are equal" not in text
 
 
+def test_a_fork_that_pays_no_root_dividends_is_noticed(started, key):
+    source = started(network="subnet_moving_alpha = 1")
+    source.taonet("dev warp --epochs 2 -u 1")
+    assert check(source)["verdict"] == "equal"
+    with gateway(source, changing({key("SubnetworkN", 0): lambda _: "0x0000"})) as url:
+        result = check(source, url=url)
+    [root] = (kind["largest_differences"] for kind in result["values"] if kind["what"] == "root dividends")
+    assert (result["verdict"], [(one["of"], one["source"] > 0, one["fork"]) for one in root]) == (
+        "different",
+        [("UID 1", True, 0)],
+    )
+
+
+def test_another_take_changes_only_what_stakers_get(source, key):
+    hotkey = source.taonet("subnets show 1")["neurons"][1]["hotkey"]
+    with gateway(source, changing({key("Delegates", hotkey): lambda _: "0x0100"})) as url:
+        result = check(source, url=url)
+    assert {"alpha dividends"} <= differing(result) <= {"alpha dividends", "root dividends"}, result
+
+
+def test_a_source_without_records_of_dividends_can_still_be_equal(source):
+    def lacking(metadata):
+        return renamed(metadata, "RootAlphaDividendsPerSubnet", "RootAlphaDividendsOfTheYear")
+
+    with gateway(source, other_runtime(608, lacking)) as url:
+        result = check(source, url=url)
+    [sentence] = result["not_compared"]
+    assert result["verdict"] == "equal" and sentence.startswith("The root dividends:"), result
+    assert counts(result)["alpha dividends"] == 5 and "root dividends" not in counts(result)
+
+
+def test_dividends_that_a_hotkey_swap_has_moved_are_not_compared(started):
+    source = started()
+    source.taonet("dev warp --epochs 1 -u 1")
+    in_the_epochs_block(source, "wallet swap-hotkey -H large --new-hotkey //new -k large")
+    result = check(source)
+    assert (result["verdict"], counts(result)["alpha dividends"]) == ("equal", 4), result
+    assert "of UID 1: the owner swapped a hotkey" in result["not_compared"][0]
+
+
 def test_what_a_transaction_has_overwritten_is_not_compared(started):
     source = started(425, subnet=FULL)
     source.taonet("dev warp --epochs 1 -u 1")
@@ -221,7 +261,7 @@ def test_what_a_transaction_has_overwritten_is_not_compared(started):
     in_the_epochs_block(source, "stake add -u 1 -H large --amount 5 -k bob", "subnets register -u 1 -k eve -H //new")
     result = check(source)
     assert (result["verdict"], counts(result)["incentives"], counts(result)["TAO into pools"]) == ("equal", 4, 1)
-    [registration, trade, old] = result["not_compared"]
+    [registration, _dividends_of_stakers, trade, old] = result["not_compared"]
     assert "a registration" in registration and "subnet 1: a trade in that block" in trade and "subnet 2" in old
 
 

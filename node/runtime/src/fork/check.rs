@@ -18,6 +18,7 @@
 mod causes;
 mod commits;
 mod compare;
+mod stakers;
 
 use super::{Download, effect::Effect, fetch, go_to, go_to_named, naming_block, source::Source};
 use futures::future::LocalBoxFuture;

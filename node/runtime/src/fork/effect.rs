@@ -11,7 +11,7 @@ use taonet_chain::params::{Param, ParamId};
 pub(super) enum Effect {
     /// Nothing that a check compares.
     Nothing,
-    /// The emission of its subnet's neurons.
+    /// The emission of its subnet's neurons, and what their stakers get.
     Rewards,
     /// The emission, bonds and dividends of its subnet's neurons.
     Bonds,
@@ -61,7 +61,11 @@ impl Effect {
             | ParamId::liquid_alpha_consensus_mode
             | ParamId::liquid_alpha_enabled
             | ParamId::yuma3_enabled => Effect::Bonds,
-            ParamId::owner_cut_enabled
+            ParamId::childkey_take_max
+            | ParamId::childkey_take_min
+            | ParamId::ck_burn
+            | ParamId::min_childkey_take
+            | ParamId::owner_cut_enabled
             | ParamId::split_burn
             | ParamId::split_owner
             | ParamId::split_recycle

@@ -173,7 +173,7 @@ fn revealed(source: &Source, netuid: u16, uid: u16, hotkey: &AccountId) -> Vec<F
 /// The neurons of root whose hotkeys are among `owners`.
 fn root_members(source: &Source, owners: &[(AccountId, AccountId)]) -> Vec<ForkRootMember> {
     let count: u16 = source.get("SubnetworkN", &ROOT);
-    let count = source.clamp(ROOT, Effect::Nothing, "the number of neurons", count, 0..=MAX_ROOT_NEURONS);
+    let count = source.clamp(ROOT, Effect::Rewards, "the number of neurons", count, 0..=MAX_ROOT_NEURONS);
 
     let member = |uid: u16| ForkRootMember {
         hotkey: source.get("Keys", &(ROOT, uid)),

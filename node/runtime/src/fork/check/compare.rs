@@ -10,7 +10,7 @@
 //!
 //! Each kind of value gets an `Effect`, by which `causes.rs` selects the notes that can explain a difference in it.
 
-use super::{Check, Compared, Difference, Replay, listed};
+use super::{Check, Compared, Difference, Replay, listed, stakers};
 use crate::fork::{effect::Effect, source::Source};
 use std::{
     cmp::Reverse,
@@ -109,12 +109,12 @@ fn emission(source: &Source, netuid: u16) -> [Option<u64>; 4] {
 }
 
 impl Compared {
-    const fn new(what: &'static str, changed_by: Effect) -> Compared {
+    pub(super) const fn new(what: &'static str, changed_by: Effect) -> Compared {
         Compared { what, changed_by, count: 0, is_unknown: false, differences: Vec::new() }
     }
 
     /// Compares one value. `of` says whose value it is, and is called only if the two differ.
-    fn add(&mut self, netuid: u16, of: impl FnOnce() -> String, source: u64, fork: u64) {
+    pub(super) fn add(&mut self, netuid: u16, of: impl FnOnce() -> String, source: u64, fork: u64) {
         self.count += 1;
         if source != fork {
             self.differences.push(Difference { netuid, of: of(), source, fork });
@@ -164,7 +164,7 @@ fn last_epoch_block(replay: &Replay) -> Option<u64> {
     subnets::state_of(&replay.after, replay.netuid).map(|subnet| subnet.clock.last_step_block)
 }
 
-/// Compares the incentives, dividends, bonds and emissions that the epoch has computed.
+/// Compares the incentives, dividends, bonds and emissions of the epoch, and what it has paid to stakers.
 fn of_epoch(source: &Source, replay: &Replay, check: &mut Check) {
     let Replay { netuid, after, .. } = replay;
     let mut kinds = OF_EPOCH.map(|(what, effect)| Compared::new(what, effect));
@@ -230,6 +230,7 @@ fn of_epoch(source: &Source, replay: &Replay, check: &mut Check) {
         check.not_compared.push("Epoch results: the subnet had no neurons.".to_owned());
     }
     check.compared.extend(kinds);
+    stakers::compare(source, replay, check);
 }
 
 /// The UIDs to which a transaction of the block has reset all bonds.
@@ -337,4 +338,4 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
     check.compared.push(reserves);
 }
 
-const UNREADABLE: &str = "the source does not store this in a format that taonet supports";
+pub(super) const UNREADABLE: &str = "the source does not store this in a format that taonet supports";
