@@ -83,14 +83,18 @@ impl LocalBeacon {
         }
 
         // Bytes from the official SDK have their own format.
-        if let Some(sdk_ciphertext) = Ciphertext::read(sealed) {
-            return sdk_ciphertext.open().map_or(Opened::Never, Opened::Bytes);
-        }
+        let payload = match Ciphertext::read_commit(sealed) {
+            Some(sdk_ciphertext) => sdk_ciphertext.open(),
+            None => self.open_native(round, sealed),
+        };
+        payload.map_or(Opened::Never, Opened::Bytes)
+    }
 
-        // Otherwise the bytes come from `seal`: a one-time public key, followed by the ciphertext.
-        let Some((public, ciphertext)) = sealed.split_first_chunk::<32>() else { return Opened::Never };
+    /// Opens bytes from [`seal`], whose round has come: a one-time public key, followed by the ciphertext.
+    pub(crate) fn open_native(&self, round: u64, sealed: &[u8]) -> Option<Vec<u8>> {
+        let (public, ciphertext) = sealed.split_first_chunk::<32>()?;
         let cipher = cipher(public, &x25519(round_secret(&self.genesis, round), *public));
-        cipher.decrypt(&Default::default(), ciphertext).map_or(Opened::Never, Opened::Bytes)
+        cipher.decrypt(&Default::default(), ciphertext).ok()
     }
 }
 

@@ -124,8 +124,8 @@ pub fn step_observed(
     observer.note(StepEvent::Destroyed(rest));
 
     // Once in a tempo, a subnet's epoch pays out all the alpha that it has set aside.
-    hurry_epochs(state, &mut live, |clock| clock.limit_wait(block.number));
-    let (due, decisions) = epochs::run_due_epochs(state, &mut live, &network, block.number);
+    let turns = count_block(state, &mut live, &network, block.number);
+    let (due, decisions) = epochs::run_due_epochs(state, &mut live, turns, block.number);
     events.extend(decisions);
     if !due.is_empty() {
         events.extend(pay_out(state, &mut live, due, block.number, epoch, observer));
@@ -238,6 +238,23 @@ fn store(state: &mut Overlay<'_>, live: &[LoadedSubnet]) {
     for LoadedSubnet { netuid, subnet, .. } in live {
         subnets::put_state(state, *netuid, subnet);
     }
+}
+
+/// Decides the turns of the subnets, and then makes the epochs due that are overdue with this block. In that order, the
+/// turns are those with which the timelocked weights were opened.
+fn count_block(
+    state: &dyn StateRead,
+    live: &mut [LoadedSubnet],
+    network: &NetworkParams,
+    block: u64,
+) -> epochs::Turns {
+    let turns = epochs::turns(state, live, network, block);
+    hurry_epochs(state, live, |clock| clock.limit_wait(block));
+
+    if old_rules::block_step::counts_block_before_turns(state) {
+        return epochs::turns(state, live, network, block);
+    }
+    turns
 }
 
 /// Applies `rule` to the epoch counters of all subnets except root, to make their overdue epochs due.

@@ -110,29 +110,45 @@ pub(crate) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
     }
 
     // The hotkeys that are still in use may fill only half of the room in the list.
-    if added_params::runtime(state).fewer_hotkeys {
+    if added_params::runtime(state).fewer_hotkeys && is_limited(state, origin, call) {
         let most = if coldkey == origin { MAX_HOTKEYS } else { added.max_hotkeys };
-        ensure(uses_fewer(state, coldkey, hotkey, most / 2), CallError::TooManyStakingHotkeys)?;
+        ensure(stakes::uses_fewer(state, coldkey, hotkey, most / 2), CallError::TooManyStakingHotkeys)?;
     }
 
     ensure(stakes::has_room(state, coldkey, hotkey, added.max_hotkeys), CallError::TooManyHotkeys)
 }
 
-/// Whether a coldkey uses `hotkey` already, or uses fewer than `most` hotkeys. It uses those that it owns, and those
-/// with which it has stake or shares.
-fn uses_fewer(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId, most: usize) -> bool {
-    let is_used = |hotkey: &&AccountId| {
-        stakes::owner(state, hotkey) == Some(*coldkey)
-            || stakes::netuids_of_stake(state, hotkey, coldkey).next().is_some()
-            // A negative watermark means that the coldkey has shares in the hotkey's basket even without root
-            // stake.
-            || baskets::watermark(state, hotkey, coldkey) < 0
+/// Whether the limit on the hotkeys in use applies to a call that can add one.
+fn is_limited(state: &dyn StateRead, origin: &AccountId, call: &Call) -> bool {
+    if old_rules::staking::limits_other_hotkeys(state) {
+        return true;
+    }
+
+    // The new hotkey of a swap takes the old one's place, unless the signer's own stake is left on both.
+    let splits_stake = |old, netuid: Option<u16>| {
+        netuid.is_some_and(|netuid| {
+            stakes::stakes_on(state, origin, old, netuid) && stakes::stakes_beside(state, origin, old, netuid)
+        })
     };
 
-    // The cheap tests come first: a short list needs no counting.
-    !stakes::has_more_hotkeys(state, coldkey, most.saturating_sub(1))
-        || is_used(&hotkey)
-        || stakes::staking_hotkeys(state, coldkey).iter().filter(is_used).take(most).count() < most
+    match call {
+        Call::SwapHotkey { hotkey, netuid, .. } => splits_stake(hotkey, *netuid),
+        Call::SwapHotkeyV2 { hotkey, netuid, keep_stake, .. } => !keep_stake && splits_stake(hotkey, *netuid),
+        Call::TryAssociateHotkey { hotkey } => stakes::owner(state, hotkey).is_none(),
+        Call::SetOwnerHotkey { .. } => false,
+        _ => true,
+    }
+}
+
+/// Checks that a coldkey could stake to the hotkey to which it moves a lock.
+pub(super) fn check_room_for_lock(
+    state: &dyn StateRead,
+    coldkey: &AccountId,
+    hotkey: &AccountId,
+) -> Result<(), CallError> {
+    let has_room = old_rules::staking::limits_other_hotkeys(state)
+        || stakes::uses_fewer(state, coldkey, hotkey, MAX_HOTKEYS / 2);
+    ensure(has_room, CallError::TooManyStakingHotkeys)
 }
 
 /// Makes `coldkey` the owner of `hotkey` if the hotkey has no owner. If the hotkey itself signs the call, its current

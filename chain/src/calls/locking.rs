@@ -40,6 +40,7 @@ pub(super) fn move_lock(
 ) -> CallResult {
     ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     ensure(stakes::owner(state, destination).is_some(), CallError::HotKeyAccountNotExists)?;
+    super::keys::check_room_for_lock(state, origin, destination)?;
     locks::check_redirect(state, netuid, origin, destination, now)?;
 
     let origin_hotkey =

@@ -200,7 +200,7 @@ pub(super) fn root_register(
     // A slot is bought. Only under runtime 425 is it won by stake.
     let is_priced = added_params::runtime(state).priced_root_slots;
     let (slot, mut events) = if is_priced {
-        root_seats::buy(state, now, origin)?
+        root_seats::buy(state, now, origin, hotkey)?
     } else {
         (slot_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?, Vec::new())
     };

@@ -254,7 +254,7 @@ pub(super) fn commit_timelocked(
     commits::push_timelocked(state, index, epoch, origin, now, round, bytes);
     epochs::set_last_update(state, index, uid, now);
 
-    let hash = Hash(sealed_hash(bytes));
+    let hash = Hash(old_rules::weights::hash_with_length(state, bytes).unwrap_or_else(|| sealed_hash(bytes)));
     Ok(vec![Event::TimelockedWeightsCommitted { hotkey: *origin, netuid, mechanism: number, hash, round }])
 }
 

@@ -82,8 +82,7 @@ pub fn staking_hotkeys(state: &dyn StateRead, coldkey: &AccountId) -> Vec<Accoun
 
 /// The hotkeys of a coldkey's list that it still owns, stakes to, holds basket shares of, or has chosen for auto-stake.
 pub fn hotkeys_in_use(state: &dyn StateRead, coldkey: &AccountId) -> Vec<AccountId> {
-    let choices = AUTO_STAKE.iter_from(state, coldkey).map(|(_, hotkey)| hotkey);
-    let chosen = Vec::from_iter(choices.filter(|hotkey| owner(state, hotkey).is_some()));
+    let chosen = auto_stake_hotkeys(state, coldkey);
 
     let mut hotkeys = staking_hotkeys(state, coldkey);
     hotkeys.retain(|hotkey| {
@@ -93,6 +92,31 @@ pub fn hotkeys_in_use(state: &dyn StateRead, coldkey: &AccountId) -> Vec<Account
             || chosen.contains(hotkey)
     });
     hotkeys
+}
+
+/// The hotkeys that a coldkey has chosen for auto-stake, one for each such subnet.
+pub(crate) fn auto_stake_hotkeys(state: &dyn StateRead, coldkey: &AccountId) -> Vec<AccountId> {
+    let choices = AUTO_STAKE.iter_from(state, coldkey).map(|(_, hotkey)| hotkey);
+    choices.filter(|hotkey| owner(state, hotkey).is_some()).collect()
+}
+
+/// Whether a coldkey has stake with a hotkey on this subnet, or has chosen it for auto-stake there.
+pub(crate) fn stakes_on(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId, netuid: u16) -> bool {
+    !share(state, netuid, hotkey, coldkey).is_zero() || auto_stake(state, coldkey, netuid) == Some(*hotkey)
+}
+
+/// Like [`stakes_on`], for any subnet but this one. The shares of a hotkey's basket belong to root.
+pub(crate) fn stakes_beside(
+    state: &dyn StateRead,
+    coldkey: &AccountId,
+    hotkey: &AccountId,
+    netuid: u16,
+) -> bool {
+    let mut choices = AUTO_STAKE.iter_from(state, coldkey);
+
+    netuids_of_stake(state, hotkey, coldkey).any(|other| other != netuid)
+        || (netuid != ROOT && baskets::watermark(state, hotkey, coldkey) != 0)
+        || choices.any(|((_, other), chosen)| other != netuid && chosen == *hotkey)
 }
 
 /// The part of dividends that a hotkey's owner keeps, if it was ever set.
@@ -269,6 +293,33 @@ pub(crate) fn is_new_or_owned(state: &dyn StateRead, hotkey: &AccountId, coldkey
 pub(crate) fn has_room(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId, most: usize) -> bool {
     STAKING.contains(state, &(*coldkey, *hotkey))
         || STAKING.iter_from(state, coldkey).take(most).count() < most
+}
+
+/// Whether a coldkey uses `hotkey` already, or uses fewer than `most` hotkeys. It uses those that it owns, those with
+/// which it has stake or shares, and its auto-stake hotkeys.
+pub(crate) fn uses_fewer(
+    state: &dyn StateRead,
+    coldkey: &AccountId,
+    hotkey: &AccountId,
+    most: usize,
+) -> bool {
+    // A short list needs no counting.
+    if !has_more_hotkeys(state, coldkey, most.saturating_sub(1)) {
+        return true;
+    }
+
+    let is_old = old_rules::staking::limits_other_hotkeys(state);
+    let chosen = if is_old { Vec::new() } else { auto_stake_hotkeys(state, coldkey) };
+    let is_used = |hotkey: &&AccountId| {
+        owner(state, hotkey) == Some(*coldkey)
+            || netuids_of_stake(state, hotkey, coldkey).next().is_some()
+            // A negative watermark means that the coldkey has shares in the hotkey's basket even without root
+            // stake.
+            || baskets::watermark(state, hotkey, coldkey) < 0
+            || chosen.contains(hotkey)
+    };
+
+    is_used(&hotkey) || staking_hotkeys(state, coldkey).iter().filter(is_used).take(most).count() < most
 }
 
 /// Whether a coldkey owns or has staked to more than `count` hotkeys.
@@ -536,11 +587,12 @@ fn put_share(state: &mut Overlay<'_>, key: &ShareKey, share: SafeFloat) {
     }
 }
 
-/// Updates a staker's list of hotkeys after a hotkey swap, and returns whether the list now contains `new`. For a swap
-/// on all subnets, `replaces` is true, and `new` replaces `old` in the list. Otherwise `new` is added only if the list
-/// is less than half full.
+/// Updates a staker's list of hotkeys for a hotkey swap on `netuid`, and returns whether the list now contains `new`.
+/// For a swap on all subnets, `replaces` is true, and `new` replaces `old` in the list. Otherwise `new` is added if the
+/// list has room. If it has none, `new` replaces `old`, unless the staker still needs `old` on another subnet.
 pub(crate) fn follow_swap(
     state: &mut Overlay<'_>,
+    netuid: u16,
     coldkey: &AccountId,
     old: &AccountId,
     new: &AccountId,
@@ -548,12 +600,29 @@ pub(crate) fn follow_swap(
 ) -> bool {
     if replaces && STAKING.contains(state, &(*coldkey, *old)) {
         STAKING.remove(state, &(*coldkey, *old));
-    } else if !has_room(state, coldkey, new, MAX_HOTKEYS / 2) {
-        return false;
+    } else if !has_room_to_follow(state, coldkey, new) {
+        let keeps_old = old_rules::staking::limits_other_hotkeys(state)
+            || !STAKING.contains(state, &(*coldkey, *old))
+            || stakes_beside(state, coldkey, old, netuid);
+        if keeps_old {
+            return false;
+        }
+        STAKING.remove(state, &(*coldkey, *old));
     }
 
     note_staking(state, coldkey, new);
     true
+}
+
+/// Whether a swap may add its new hotkey to a staker's list. It has the limits of any call of another account.
+fn has_room_to_follow(state: &dyn StateRead, coldkey: &AccountId, new: &AccountId) -> bool {
+    let most_in_use = MAX_HOTKEYS / 4;
+
+    // Only the list counts. A staker that stays behind on root gets shares in the basket of `new` during the swap.
+    has_room(state, coldkey, new, MAX_HOTKEYS / 2)
+        && (old_rules::staking::limits_other_hotkeys(state)
+            || has_room(state, coldkey, new, most_in_use)
+            || hotkeys_in_use(state, coldkey).len() < most_in_use)
 }
 
 /// Moves the stakes on a subnet from the hotkey `old` to the hotkey `new`. A stake stays with `old` if the staker's
@@ -576,7 +645,7 @@ pub(crate) fn move_stakes(
     }
 
     for coldkey in coldkeys {
-        if baskets::is_escrow(state, &coldkey) || !follow_swap(state, &coldkey, old, new, replaces) {
+        if baskets::is_escrow(state, &coldkey) || !follow_swap(state, netuid, &coldkey, old, new, replaces) {
             continue;
         }
 

@@ -49,12 +49,27 @@ pub(crate) fn accepts_public(state: &dyn StateRead) -> bool {
 }
 
 /// Refuses data that is encrypted for the public beacon, unless the network accepts it. `sealed` is `None` for bytes in
-/// another format than drand's.
+/// another format than drand's. No client pads its bytes, so padded ones are not checked: they fail when they are
+/// opened.
 pub(crate) fn check_beacon(state: &dyn StateRead, sealed: Option<Ciphertext<'_>>) -> Result<(), CallError> {
     ensure(
-        sealed.is_none_or(|sealed| accepts_public(state) || sealed.is_local()),
+        sealed.is_none_or(|sealed| sealed.is_padded() || accepts_public(state) || sealed.is_local()),
         CallError::TimelockNeedsShim,
     )
+}
+
+/// A commit of weights as the block step opens it; `None` if it is not in drand's format.
+pub fn read_commit<'a>(state: &dyn StateRead, bytes: &'a [u8]) -> Option<Ciphertext<'a>> {
+    Ciphertext::read_commit(bytes).filter(|sealed| is_recognized(state, sealed))
+}
+
+/// The same for a timelocked field of a commitment.
+pub(crate) fn read_field<'a>(state: &dyn StateRead, bytes: &'a [u8]) -> Option<Ciphertext<'a>> {
+    Ciphertext::read_field(bytes).filter(|sealed| is_recognized(state, sealed))
+}
+
+fn is_recognized(state: &dyn StateRead, sealed: &Ciphertext<'_>) -> bool {
+    !(sealed.is_padded() && old_rules::block_step::overlooks_padded_timelocks(state))
 }
 
 /// What the timelocked fields of a hotkey have revealed on a subnet.

@@ -17,4 +17,10 @@ flags! {
     skips_idle_pools until IdlePools;
     /// An epoch's rewards add up to its budgets exactly, even under the default split, instead of being rounded down.
     pays_exact_budgets until DefaultSplitRounding;
+    /// A Null epoch runs first and alone even if it only becomes overdue once the block is counted.
+    counts_block_before_turns until NullEpochTurn;
+    /// A timelock in the SDK's format is not recognized if it has spare bytes.
+    overlooks_padded_timelocks until PaddedTimelocks;
+    /// A takeover emits only `SubnetOwnerChanged`, and not `SubnetOwnerHotkeySet`.
+    hides_new_owner_hotkey until TakeoverEvent;
 }

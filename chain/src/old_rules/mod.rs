@@ -49,6 +49,8 @@ pub(crate) mod splits;
 pub(crate) mod staking;
 pub(crate) mod subnet_calls;
 pub(crate) mod subnets_495;
+#[cfg(test)]
+mod tests;
 pub(crate) mod weights;
 
 use crate::{
@@ -57,9 +59,11 @@ use crate::{
     state::StateRead,
 };
 
-/// Whether the network's revision is older than a correction.
+/// Whether the network's revision is older than a correction, or its runtime was frozen before it.
 fn lacks(state: &dyn StateRead, correction: Correction) -> bool {
+    // A contract pays for reading the runtime, so only a revision that has the correction may read it.
     !is_corrected(state, correction)
+        || correction.first_runtime().is_some_and(|first| added_params::runtime(state).number < first)
 }
 
 /// Whether the network's runtime is older than a change.

@@ -1,5 +1,5 @@
-//! How takes, lending of stake weight and claims differed under revision 1. Each comment describes the old behavior.
-//! Under today's rules, the functions here return `None` or `false`.
+//! How takes, lending of stake weight, claims and slots on root differed under old revisions. Each comment describes
+//! the old behavior. Under today's rules, the functions here return `None` or `false`.
 
 use super::{Correction, lacks};
 use crate::{
@@ -12,6 +12,17 @@ use crate::{
     state::StateRead,
 };
 use std::cmp::Ordering;
+
+flags! {
+    /// A hotkey that buys a slot on a full root replaces a member, however little stake it has itself.
+    root_needs_no_stake until StakeForRoot;
+    /// The small dividends of a replaced member of root keep waiting, until the block step recycles them.
+    keeps_small_dividends until ReplacedMembersDust;
+    /// The limit on the hotkeys that a coldkey uses applies to every call that names a new one, except `move_lock`. It
+    /// does not count auto-stake hotkeys. In a swap on one subnet, a stake stays if and only if its coldkey's list has
+    /// 256 hotkeys, and a choice for auto-stake always moves.
+    limits_other_hotkeys until HotkeyLimit;
+}
 
 /// The old checks of a new take. The range is checked last, and only at the end towards which the take moves.
 pub(crate) fn check_take(

@@ -1,4 +1,4 @@
-//! How the checks of weights differed under revision 1. Today's checks are in `calls/weights.rs`.
+//! How the calls about weights differed under old revisions. Today's rules are in `calls/weights.rs`.
 
 use super::{Correction, lacks};
 use crate::{
@@ -14,8 +14,14 @@ use crate::{
     },
     state::StateRead,
 };
+use parity_scale_codec::Encode;
 use std::collections::BTreeSet;
-use taonet_subnets::null::max_weights;
+use taonet_subnets::{null::max_weights, yuma::submission::sealed_hash};
+
+/// The old hash of a timelocked commit, which has the length in front of the bytes. `None` under today's rules.
+pub(crate) fn hash_with_length(state: &dyn StateRead, sealed: &[u8]) -> Option<[u8; 32]> {
+    lacks(state, Correction::TimelockHash).then(|| sealed_hash(&sealed.encode()))
+}
 
 /// Whether the network lacks the checks that today run before any call about weights.
 pub(crate) fn skips_prechecks(state: &dyn StateRead) -> bool {

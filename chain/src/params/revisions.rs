@@ -81,6 +81,25 @@ corrections! {
         "Under runtime 495, epochs with the default emission split round each amount down, as under runtime 425.";
     4 SeededDraws "Simulated validators draw their questions from the seed and the height, not from a block's hash.";
     5 Runtime608 "A network can follow runtime 608, whose parameters `set_param` knows.";
+    6 NullEpochTurn "A Null epoch that only becomes overdue in a block does not defer the other epochs of that block.";
+    6 StakeForRoot "To replace a member of a full root, a hotkey needs at least that member's root stake.";
+    6 ReplacedMembersDust
+        "The waiting dividends of a replaced member of root are recycled at once if they are too small for its basket.";
+    6 TimelockHash "`TimelockedWeightsCommitted` has the hash of the commit's bytes, without their length.";
+    6 PaddedTimelocks "A timelock in the SDK's format is opened even if it has the spare bytes that subtensor ignores.";
+    6 HotkeyLimit "The limits on a coldkey's hotkeys apply as in subtensor: one with 256 can still swap a hotkey.";
+    6 TakeoverEvent "The takeover of a subnet also emits `SubnetOwnerHotkeySet`.";
+}
+
+impl Correction {
+    /// The oldest runtime that gets this correction; `None` if all do. Runtimes 425 and 495 were frozen when 608 came.
+    pub(crate) const fn first_runtime(self) -> Option<u16> {
+        first_runtime_of_row(self as usize)
+    }
+}
+
+const fn first_runtime_of_row(row: usize) -> Option<u16> {
+    if row > Correction::Runtime608 as usize { Some(608) } else { None }
 }
 
 impl ParamId {
@@ -186,10 +205,12 @@ impl Revision {
         (Revision::FIRST.0..=Revision::LATEST.0).rev().map(Revision)
     }
 
-    /// Whether a newer revision corrects a rule, and does not only add a runtime.
-    pub fn has_known_mistakes(self) -> bool {
-        let mut rows = CORRECTIONS.iter().enumerate();
-        rows.any(|(row, (first, _))| first.0 > self.0 && row != Correction::Runtime608 as usize)
+    /// Whether a newer revision corrects a rule of this runtime, and does not only add a runtime.
+    pub fn has_known_mistakes(self, runtime: &Runtime) -> bool {
+        CORRECTIONS.iter().enumerate().any(|(row, (revision, _))| {
+            let applies = first_runtime_of_row(row).is_none_or(|first| first <= runtime.number);
+            revision.0 > self.0 && applies && row != Correction::Runtime608 as usize
+        })
     }
 
     /// Whether this revision has a correction.
@@ -251,15 +272,26 @@ mod tests {
 
     #[test]
     fn a_released_revision_keeps_its_number_of_corrections() {
-        for (released, count) in [(1, 0), (2, 27), (3, 7), (4, 1)] {
+        for (released, count) in [(1, 0), (2, 27), (3, 7), (4, 1), (5, 1)] {
             let rows = CORRECTIONS.iter().filter(|(revision, _)| *revision == Revision(released));
             assert_eq!(rows.count(), count, "revision {released} is released: add rows to a newer one");
         }
     }
 
     #[test]
+    fn a_newer_revision_is_advised_only_if_it_corrects_the_networks_runtime() {
+        for (revision, runtime, expected) in
+            [(3, 495, true), (4, 495, false), (5, 425, false), (5, 608, true)]
+        {
+            let has_mistakes = Revision(revision).has_known_mistakes(Runtime::up_to(runtime));
+            assert_eq!(has_mistakes, expected, "revision {revision}, runtime {runtime}");
+        }
+        assert!(!Revision::LATEST.has_known_mistakes(Runtime::LATEST));
+    }
+
+    #[test]
     fn a_genesis_file_has_the_revision_that_it_names() {
-        let plain = Genesis::dev(DevOptions::default());
+        let plain = Genesis { runtime: None, revision: None, ..Genesis::dev(DevOptions::default()) };
         let read = |line: &str| Genesis::from_toml(&format!("{line}\n{}", plain.to_toml()));
         for (line, expected) in [("", false), ("revision = 1", false), ("revision = 2", true)] {
             let state = MemoryChain::new(&read(line).expect(line)).expect(line).state;

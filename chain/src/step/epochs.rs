@@ -21,6 +21,7 @@ use crate::{
         stakes,
         subnets::{self, Pending, ROOT, Subnet},
     },
+    old_rules,
     params::NetworkParams,
     state::{Overlay, StateRead},
 };
@@ -42,13 +43,12 @@ const LEADERS_PERCENT: u8 = 18;
 pub(super) fn run_due_epochs(
     state: &mut Overlay<'_>,
     live: &mut [LoadedSubnet],
-    network: &NetworkParams,
+    Turns { order, most }: Turns,
     block: u64,
 ) -> (Vec<(u16, Pending)>, Vec<Event>) {
     let mut due = Vec::new();
     let mut events = Vec::new();
     let mut epochs_run = 0;
-    let (order, most) = turns(state, live, network, block);
 
     for place in order {
         let LoadedSubnet { netuid, params, subnet, .. } = &mut live[place];
@@ -81,24 +81,32 @@ pub(super) fn run_due_epochs(
     (due, events)
 }
 
-/// The indices of `live` in the order in which the subnets are checked, and how many epochs may run. A due epoch of
-/// Null consensus is so large that it comes first, and runs alone.
-fn turns(
+/// In which order the subnets may run their epochs in a block.
+pub(super) struct Turns {
+    /// Indices of the loaded subnets.
+    order: Vec<usize>,
+    /// How many epochs may run.
+    most: u8,
+}
+
+/// The turns in `block`. A due epoch of Null consensus is so large that it comes first, and runs alone. Call this
+/// before the counters are advanced for this block.
+pub(super) fn turns(
     state: &dyn StateRead,
     live: &[LoadedSubnet],
     network: &NetworkParams,
     block: u64,
-) -> (Vec<usize>, u8) {
+) -> Turns {
     let mut order: Vec<usize> = (0..live.len()).filter(|&place| live[place].netuid != ROOT).collect();
     let is_due_null = |LoadedSubnet { netuid, params, subnet, .. }: &LoadedSubnet| {
         subnet.clock.counters(params.tempo).due(block) && null::is_null(state, *netuid)
     };
 
     let Some(first) = order.iter().position(|&place| is_due_null(&live[place])) else {
-        return (order, network.max_epochs_per_block);
+        return Turns { order, most: network.max_epochs_per_block };
     };
     order[..=first].rotate_right(1);
-    (order, 1)
+    Turns { order, most: 1 }
 }
 
 /// The subnets whose epoch will be deferred in this block. Call this before the counters are advanced for this block.
@@ -111,7 +119,7 @@ pub(super) fn deferred(
 ) -> BTreeSet<u16> {
     let mut deferred = BTreeSet::new();
     let mut epochs_run = 0;
-    let (order, most) = turns(state, live, network, block);
+    let Turns { order, most } = turns(state, live, network, block);
 
     for LoadedSubnet { netuid, params, subnet, .. } in order.into_iter().map(|place| &live[place]) {
         if !subnet.clock.counters(params.tempo).due(block) {
@@ -175,6 +183,9 @@ pub(super) fn change_owner(
     let subnet = Subnet { owner: Some(coldkey), owner_hotkey: Some(hotkey), ..subnet };
     subnets::put_subnet(state, netuid, &subnet);
 
+    if !old_rules::block_step::hides_new_owner_hotkey(state) {
+        events.push(Event::SubnetOwnerHotkeySet { netuid, hotkey });
+    }
     events.push(Event::SubnetOwnerChanged { netuid, old_coldkey, new_coldkey: coldkey });
     Some(events)
 }

@@ -21,13 +21,13 @@
 
 use super::LoadedSubnet;
 use crate::{
-    beacon::{LocalBeacon, Opened},
+    beacon::LocalBeacon,
     call::Field,
     calls::{Submission, check_and_store_weights},
     crypto::AccountId,
     error::{CallError, ensure},
     event::Event,
-    extensions::drand::{Ciphertext, Due, RevealFailure},
+    extensions::drand::{Due, RevealFailure},
     ledger::{
         commits::{self, Timelocked},
         epochs::Mechanism,
@@ -142,7 +142,7 @@ fn drop_expired(state: &mut Overlay<'_>, list: CommitList, height: u64) -> Vec<E
     let mut events = Vec::new();
     for commit in commits::timelocked(state, list.index, list.epoch) {
         let sealed = commits::sealed(state, list.index, list.epoch, &commit);
-        let is_sdk_format = Ciphertext::read(&sealed).is_some();
+        let is_sdk_format = timelocks::read_commit(state, &sealed).is_some();
         let error = cause_of_expiry(state, &commit);
         events.extend(report(state, list, &commit, is_sdk_format, height, Err(error)));
     }
@@ -169,7 +169,8 @@ fn open_due(
         }
 
         let sealed = commits::sealed(state, list.index, list.epoch, &commit);
-        let is_sdk_format = Ciphertext::read(&sealed).is_some();
+        let sdk_ciphertext = timelocks::read_commit(state, &sealed);
+        let is_sdk_format = sdk_ciphertext.is_some();
         if is_sdk_format && allowance.sdk_commits == 0 {
             // Later commits wait too, so that a validator's older weights never replace its newer ones.
             is_held_up = true;
@@ -179,7 +180,11 @@ fn open_due(
 
         allowance.commits -= 1;
         allowance.sdk_commits -= usize::from(is_sdk_format);
-        let result = set_opened(state, beacon, list.mechanism, &commit, &sealed);
+        let opened = match sdk_ciphertext {
+            Some(ciphertext) => ciphertext.open(),
+            None => beacon.open_native(commit.round, &sealed),
+        };
+        let result = set_opened(state, beacon.height, list.mechanism, commit.hotkey, opened);
         events.extend(report(state, list, &commit, is_sdk_format, beacon.height, result));
     }
 
@@ -219,23 +224,20 @@ fn cause_of_expiry(state: &Overlay<'_>, commit: &Timelocked) -> CallError {
     }
 }
 
-/// Opens a commit whose round has come, and sets its weights if they are valid.
+/// Sets the weights of a commit of `hotkey` if they are valid. `opened` is `None` if it could not be decrypted.
 fn set_opened(
     state: &mut Overlay<'_>,
-    beacon: &LocalBeacon,
+    now: u64,
     mechanism: Mechanism,
-    commit: &Timelocked,
-    sealed: &[u8],
+    hotkey: AccountId,
+    opened: Option<Vec<u8>>,
 ) -> Result<Vec<Event>, CallError> {
-    let Timelocked { hotkey, round, .. } = *commit;
-    let Opened::Bytes(bytes) = beacon.open(round, sealed) else { return Err(CallError::UnreadableTimelock) };
-    let payload = WeightsPayload::decode(&bytes).ok_or(CallError::UnreadableTimelock)?;
+    let payload = opened.as_deref().and_then(WeightsPayload::decode).ok_or(CallError::UnreadableTimelock)?;
     // The payload may name its validator, so that nobody else can commit a copy of the ciphertext.
     ensure(payload.hotkey.is_none_or(|key| key == hotkey.0), CallError::UnreadableTimelock)?;
 
     let submission =
         Submission { uids: &payload.uids, values: &payload.values, version_key: payload.version_key };
-    let now = beacon.height;
     let mut events =
         state.attempt(|state| check_and_store_weights(state, now, &hotkey, mechanism, submission))?;
 
@@ -276,7 +278,7 @@ pub(crate) fn open_commitments(state: &mut Overlay<'_>, height: u64, timestamp_m
                 }
             };
 
-            match open_field(&encrypted) {
+            match open_field(state, &encrypted) {
                 Ok(payload) => {
                     timelocks::push_revealed(state, (netuid, who), payload, block, height);
                     events.push(Event::CommitmentRevealed { netuid, who });
@@ -295,8 +297,8 @@ pub(crate) fn open_commitments(state: &mut Overlay<'_>, height: u64, timestamp_m
 }
 
 /// Decrypts a timelocked field of a commitment.
-fn open_field(encrypted: &[u8]) -> Result<Vec<u8>, RevealFailure> {
-    let sealed = Ciphertext::read_field(encrypted).ok_or(RevealFailure::CiphertextDeserialize)?;
+fn open_field(state: &Overlay<'_>, encrypted: &[u8]) -> Result<Vec<u8>, RevealFailure> {
+    let sealed = timelocks::read_field(state, encrypted).ok_or(RevealFailure::CiphertextDeserialize)?;
     let payload = sealed.open().ok_or(RevealFailure::Decrypt)?;
     if payload.is_empty() { Err(RevealFailure::EmptyPlaintext) } else { Ok(payload) }
 }

@@ -194,12 +194,9 @@ impl WeightsPayload {
     }
 }
 
-/// The hash that identifies a timelocked commit: BLAKE2b-256 of its encrypted bytes as a SCALE list.
+/// The hash that identifies a timelocked commit: BLAKE2b-256 of its encrypted bytes.
 pub fn sealed_hash(sealed: &[u8]) -> [u8; 32] {
-    let mut bytes = Vec::new();
-    push_compact(&mut bytes, sealed.len());
-    bytes.extend_from_slice(sealed);
-    Blake2b::<U32>::digest(bytes).into()
+    Blake2b::<U32>::digest(sealed).into()
 }
 
 fn take_list(bytes: &mut &[u8]) -> Option<Vec<u16>> {
@@ -373,12 +370,12 @@ mod tests {
         );
     }
 
-    /// The hash is that of Python's `hashlib.blake2b(bytes([3 << 2, 1, 2, 3]), digest_size=32)`.
+    /// The hash is that of Python's `hashlib.blake2b(bytes([1, 2, 3]), digest_size=32)`.
     #[test]
-    fn the_hash_of_a_timelocked_commit_includes_its_length() {
+    fn the_hash_of_a_timelocked_commit_is_that_of_its_bytes() {
         assert_eq!(
             hex(sealed_hash(&[1, 2, 3])),
-            "cafaf4adaf3920beca6db486d8ee24759066fcc25bd7953e2a4bd4f71c36f9cd"
+            "11c0e79b71c3976ccd0c02d1310e2516c08edc9d8b6f57ccd680d63a4d8e72da"
         );
     }
 

@@ -25,7 +25,7 @@
 mod settle;
 mod trade;
 
-pub(crate) use settle::{leave_subnet, settle, settle_next};
+pub(crate) use settle::{leave_subnet, recycle_waiting, settle, settle_next};
 pub use trade::{Plan, preview};
 pub(crate) use trade::{buy_shares, claim};
 

@@ -11,6 +11,8 @@
 //!    times `sha256(sigma | key)`. The cipher is AES-256-GCM.
 //! 3. An *envelope* is the SCALE encoding of such bytes and a round. Only commitments can have one.
 //! 4. A round is a block height. But a round that can only be one of drand's own stands for its time ([`Due`]).
+//! 5. Bytes are *padded* if spare bytes follow the nonce in its list, or follow the name. Subtensor ignores both in a
+//!    commit of weights, and only the first kind in a commitment.
 
 use aes_gcm::{Aes256Gcm, KeyInit, aead::Aead};
 use blst::{
@@ -97,11 +99,34 @@ pub struct Ciphertext<'a> {
     w: &'a [u8; 32],
     body: &'a [u8],
     nonce: &'a [u8; 12],
+    is_padded: bool,
 }
 
 impl<'a> Ciphertext<'a> {
-    /// Splits bytes into their parts, which takes no time; `None` if they have another format.
+    /// Splits bytes into their parts, which takes no time; `None` if they have another format, or are padded.
     pub fn read(bytes: &'a [u8]) -> Option<Ciphertext<'a>> {
+        Ciphertext::read_commit(bytes).filter(|sealed| !sealed.is_padded)
+    }
+
+    /// Like [`read`](Self::read), for a commit of weights, which may be padded.
+    pub fn read_commit(bytes: &'a [u8]) -> Option<Ciphertext<'a>> {
+        let (sealed, rest) = Ciphertext::split(bytes)?;
+        Some(Ciphertext { is_padded: sealed.is_padded || !rest.is_empty(), ..sealed })
+    }
+
+    /// Like [`read`](Self::read), for a field of a commitment, which may be in an envelope, and be padded inside.
+    pub fn read_field(bytes: &'a [u8]) -> Option<Ciphertext<'a>> {
+        let whole =
+            |bytes| Ciphertext::split(bytes).and_then(|(sealed, rest)| rest.is_empty().then_some(sealed));
+        whole(bytes).or_else(|| {
+            let (mut inner, _round) = bytes.split_last_chunk::<8>()?;
+            let Compact(length) = Compact::<u32>::decode(&mut inner).ok()?;
+            whole(inner).filter(|_| length as usize == inner.len())
+        })
+    }
+
+    /// Reads a ciphertext from the front of `bytes`, and returns it with the bytes that follow it.
+    fn split(bytes: &'a [u8]) -> Option<(Ciphertext<'a>, &'a [u8])> {
         let (u, mut rest) = bytes.split_first_chunk()?;
         let v = list(&mut rest)?.try_into().ok()?;
         let w = list(&mut rest)?.try_into().ok()?;
@@ -112,16 +137,12 @@ impl<'a> Ciphertext<'a> {
 
         // Subtensor ignores the name of the cipher.
         list(&mut rest)?;
-        (rest.is_empty() && inner.is_empty()).then_some(Ciphertext { u, v, w, body, nonce })
+        Some((Ciphertext { u, v, w, body, nonce, is_padded: !inner.is_empty() }, rest))
     }
 
-    /// Like [`read`](Self::read), but the bytes may be in an envelope.
-    pub fn read_field(bytes: &'a [u8]) -> Option<Ciphertext<'a>> {
-        Ciphertext::read(bytes).or_else(|| {
-            let (mut inner, _round) = bytes.split_last_chunk::<8>()?;
-            let Compact(length) = Compact::<u32>::decode(&mut inner).ok()?;
-            Ciphertext::read(inner).filter(|_| length as usize == inner.len())
-        })
+    /// Whether the bytes have spare ones (rule 5).
+    pub(crate) const fn is_padded(&self) -> bool {
+        self.is_padded
     }
 
     /// Whether the bytes were encrypted for the one round whose signature this network has.

@@ -6,8 +6,8 @@
 //! Rules:
 //! 1. A slot on root costs root's registration price, which rises and falls like that of a subnet. The TAO is
 //!    destroyed.
-//! 2. If root is full, the new hotkey replaces the member with the least root stake that is not immune, however little
-//!    stake it has itself. In a tie, the member that registered first leaves.
+//! 2. If root is full, the new hotkey replaces the member with the least root stake that is not immune. It needs at
+//!    least as much root stake itself. In a tie, the member that registered first leaves.
 //! 3. A member lends all its stake weight to the owner hotkey of every subnet on which it has no children: when it
 //!    registers, and when a subnet is created. This needs no stake and no cool-down. A member can opt out.
 //! 4. A member that is replaced stops lending wherever it lends everything to one child.
@@ -27,11 +27,12 @@ const FEW_SUBNETS: usize = 12;
 /// The cost of moving the link to a subnet's owner hotkey from one member to another.
 const PER_SUBNET: u64 = 100;
 
-/// Chooses a slot on root, and takes its price from `origin`. Returns the slot and the events.
+/// Chooses a slot on root for `newcomer`, and takes its price from `origin`. Returns the slot and the events.
 pub(crate) fn buy(
     state: &mut Overlay<'_>,
     now: u64,
     origin: &AccountId,
+    newcomer: &AccountId,
 ) -> Result<(SlotChoice, Vec<Event>), CallError> {
     let rules = params::subnet(state, ROOT);
     let members = neurons::neurons(state, ROOT);
@@ -45,11 +46,18 @@ pub(crate) fn buy(
         let ranks = ranks.map(|(uid, member)| {
             (stakes::root_stake(state, &member.hotkey), member.registered_at, uid, member.hotkey)
         });
-        let (_, _, uid, hotkey) = ranks.min().ok_or(CallError::NoNeuronIdAvailable)?;
+        let (least_stake, _, uid, hotkey) = ranks.min().ok_or(CallError::NoNeuronIdAvailable)?;
+        let has_stake = old_rules::staking::root_needs_no_stake(state)
+            || stakes::root_stake(state, newcomer) >= least_stake;
+        ensure(has_stake, CallError::StakeTooLowForRoot)?;
         slot = SlotChoice::Of(uid);
 
-        // Only members earn for their baskets, so the waiting dividends are settled while it still is one.
+        // Only members earn for their baskets, so the waiting dividends are settled while it still is one. Those
+        // that are too small can never grow.
         events.extend(baskets::settle(state, &hotkey));
+        if !old_rules::staking::keeps_small_dividends(state) {
+            baskets::recycle_waiting(state, &hotkey);
+        }
         events.extend(stop_lending(state, &hotkey));
     }
 

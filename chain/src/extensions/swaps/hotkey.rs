@@ -25,7 +25,8 @@
 //!    lowest netuids. The rest stay with the old hotkey.
 //! 7. Each staker has a bounded list of the hotkeys that it stakes to. Swaps must not fill that list. In a swap on all
 //!    subnets, the new hotkey replaces the old hotkey in that list. A swap on one subnet adds the new hotkey to the
-//!    list. If a staker's list is already at least half full, that staker's stake stays with the old hotkey instead.
+//!    list. If the staker uses 128 hotkeys already, the new one replaces the old one instead. If it also needs the old
+//!    one on another subnet, its stake and its choice for auto-stake stay.
 
 use crate::{
     call::HOTKEY_SWAP_COST,
@@ -465,7 +466,11 @@ fn move_roles(state: &mut Overlay<'_>, netuid: u16, swap: &Swap<'_>, now: u64) -
     locks::swap_hotkey(state, netuid, old, new, now);
     voting_power::rename(state, netuid, old, new);
     for coldkey in Vec::from_iter(stakes::auto_stakers(state, netuid, old)) {
-        stakes::set_auto_stake(state, &coldkey, netuid, new);
+        let follows = old_rules::staking::limits_other_hotkeys(state)
+            || stakes::follow_swap(state, netuid, &coldkey, old, new, swap.netuid.is_none());
+        if follows {
+            stakes::set_auto_stake(state, &coldkey, netuid, new);
+        }
     }
     if netuid == ROOT {
         children::move_opt_out(state, old, new);
@@ -480,7 +485,7 @@ fn move_claims(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId, replac
     let former = claims::former_stakers(state, old).flatten();
 
     for coldkey in stakes::holders(state, ROOT, old).chain(former).collect::<BTreeSet<_>>() {
-        if !stakes::follow_swap(state, &coldkey, old, new, replaces) {
+        if !stakes::follow_swap(state, ROOT, &coldkey, old, new, replaces) {
             // This stake stays with the old hotkey, but its dividends move to the new hotkey. So the watermarks are
             // adjusted as if the stake had been removed.
             let stake = stakes::root_stake_of(state, old, &coldkey);

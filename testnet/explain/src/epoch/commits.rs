@@ -3,7 +3,7 @@
 use crate::trace::BlockTrace;
 use taonet_chain::{
     AccountId, CallError, Event,
-    drand::{Ciphertext, Due},
+    drand::Due,
     ledger::{
         commits,
         epochs::Mechanism,
@@ -116,7 +116,7 @@ fn when_due(
     let index = Mechanism { netuid, number }.index()?;
     let stored = commits::timelocked(before, index, commit.epoch);
     let stored = stored.iter().find(|other| (other.hotkey, other.block) == (commit.hotkey, commit.block))?;
-    Some(match Ciphertext::read(&commits::sealed(before, index, commit.epoch, stored)) {
+    Some(match timelocks::read_commit(before, &commits::sealed(before, index, commit.epoch, stored)) {
         Some(_) => "is postponed, because this block has reached its reveal limit".into(),
         None => "was dropped: it did not contain valid weights".into(),
     })

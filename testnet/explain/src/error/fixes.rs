@@ -61,7 +61,7 @@ impl FailedCall<'_> {
             SubtokenDisabled => self.start_subnet(),
             HotKeyAccountNotExists => self.claim_hotkey(),
             NeuronNoValidatorPermit => self.earn_permit(),
-            NotEnoughAuthorityStake | NotEnoughStakeToSetChildkeys => self.stake_more(),
+            NotEnoughAuthorityStake | NotEnoughStakeToSetChildkeys | StakeTooLowForRoot => self.stake_more(),
             NotProxy => self.add_proxy(),
             AccountRejectsLockedAlpha => self.accept_locks(),
             error if LACK_OF_TAO.contains(&error) => Some(vec![self.fund()]),

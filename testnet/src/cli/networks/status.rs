@@ -236,7 +236,7 @@ impl Status {
 
             let id = &record.id;
             let runtime = runtime.map_or_default(|number| format!("   runtime {number}"));
-            let (revision, newer) = revision.map_or_default(about_revision);
+            let (revision, newer) = revision.map_or_default(|own| about_revision(own, &record));
             let sdk = substrate(&record).map_or_default(|url| format!("   SDK {url}"));
             let heading = format!("network {id}{runtime}{revision}{sdk}");
             let heading = wrap_fields(&heading, layout::terminal_width().unwrap_or(usize::MAX)).join("\n");
@@ -268,13 +268,14 @@ pub(crate) fn substrate(record: &NetworkRecord) -> Option<&str> {
 }
 
 /// The revision for the heading, and a line of advice if a newer revision corrects a rule.
-fn about_revision(own: Revision) -> (String, String) {
+fn about_revision(own: Revision, record: &NetworkRecord) -> (String, String) {
     let newest = Revision::LATEST;
     let advice = format!(
         "revision {newest} fixes some chain rules. To use it, start a new network; in a network file, \
          set `revision = {newest}`\n"
     );
-    (format!("   revision {own}"), if own.has_known_mistakes() { legend(advice) } else { String::new() })
+    let has_mistakes = record.runtime().is_some_and(|runtime| own.has_known_mistakes(runtime));
+    (format!("   revision {own}"), if has_mistakes { legend(advice) } else { String::new() })
 }
 
 fn node_json(NodeRow { node, state, status }: &NodeRow<'_>, members: &Members) -> Value {

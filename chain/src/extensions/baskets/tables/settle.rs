@@ -77,6 +77,13 @@ pub(crate) fn settle(state: &mut Overlay<'_>, hotkey: &AccountId) -> Option<Even
     state.attempt(|state| deposit(state, hotkey, &due, staked, cash)).ok().flatten()
 }
 
+/// Recycles all waiting dividends of a hotkey.
+pub(crate) fn recycle_waiting(state: &mut Overlay<'_>, hotkey: &AccountId) {
+    for (netuid, alpha) in waiting(state, hotkey) {
+        recycle(state, hotkey, netuid, alpha);
+    }
+}
+
 fn pool_worth(state: &dyn StateRead, netuid: u16, alpha: Alpha) -> Tao {
     subnets::state_of(state, netuid).map_or(Tao::ZERO, |subnet| subnet.pool.worth(alpha))
 }
