@@ -28,6 +28,7 @@ mod stake_moves;
 mod subnets_608;
 mod weights;
 
+use crate::ledger::emission::SPLIT_PARAMS;
 pub(crate) use crate::{
     AccountId, BatchMode, BlockContext, Body, Call, CallError, Code, DevOptions, Event, Genesis, Hash, Inner,
     InvalidTransaction, Receipt, Reveal, RootClaimType, Transaction,
@@ -106,10 +107,10 @@ fn amounts_at_the_edge() {
     // Bob first sends the existential deposit, and then all but 499 RAO. That remainder is below the deposit, so it
     // is destroyed with the account.
     assert!(call(&mut state, 1, "//Bob", &pay("//new", 500)).is_ok());
-    let issued = issuance::issuance(&state).total;
+    let issued = issuance::in_accounts(&state);
     assert!(call(&mut state, 1, "//Bob", &pay("//new", all.units() - 500 - 499)).is_ok());
     assert_eq!(accounts::balance(&state, &account("//Bob")), Tao::ZERO);
-    assert_eq!(issued.saturating_sub(issuance::issuance(&state).total), Tao::new(499));
+    assert_eq!(issued.saturating_sub(issuance::in_accounts(&state)), Tao::new(499));
 }
 
 pub(crate) fn pay_eve(amount: Tao) -> Call {
@@ -159,13 +160,9 @@ fn a_failed_call_stops_a_batch_according_to_its_mode() {
 }
 
 #[test]
-fn a_batch_holds_no_call_that_costs_extra() {
-    let base = dev_state();
-    let (hotkey, new_hotkey) = (account("//val-b"), account("//new"));
-    let swap = Inner::new(Call::SwapHotkey { hotkey, new_hotkey, netuid: None }).expect("an ordinary call");
-    let batch = Call::Batch { calls: vec![swap], mode: BatchMode::All };
-    assert_eq!(call(&mut Overlay::new(&base), 50, "//Ferdie", &batch), Err(CallError::TooMuchForABlock));
-    assert_eq!(Inner::new(batch), None, "a batch is no ordinary call");
+fn a_batch_is_no_ordinary_call() {
+    let calls = vec![Inner::new(pay_eve(Tao::new(1))).expect("an ordinary call")];
+    assert_eq!(Inner::new(Call::Batch { calls, mode: BatchMode::All }), None);
 }
 
 #[test]
@@ -289,19 +286,24 @@ fn reluctant() -> MemoryState {
     base
 }
 
-/// The parameters of the runtime that most tests have. Those of a newer rule are tested with that rule.
-fn params_of_425() -> impl Iterator<Item = &'static Param> {
-    Param::all().filter(|param| {
-        crate::params::runtimes::Runtime::FIRST.has(param.id)
-            && param.id.correction().is_none()
-            && param.id.is_known_to_set_param()
-    })
+/// The parameters that a newer rule has replaced, with the error for setting them today.
+const REPLACED: [(ParamId, CallError); 4] = [
+    (ParamId::subnet_owner_cut, CallError::Deprecated),
+    (ParamId::owner_cut_enabled, CallError::Deprecated),
+    (ParamId::num_root_claims, CallError::ReplacedByBaskets),
+    (ParamId::root_claim_threshold, CallError::InvalidRootClaimThreshold),
+];
+
+/// All other parameters that `set_param` knows.
+fn todays_params() -> impl Iterator<Item = &'static Param> {
+    let is_replaced = |param: &Param| REPLACED.iter().any(|(id, _)| *id == param.id);
+    Param::all().filter(move |param| param.id.is_known_to_set_param() && !is_replaced(param))
 }
 
 #[test]
 fn anybody_sets_every_parameter_that_is_not_built_in_at_any_time() {
     let base = reluctant();
-    for param in params_of_425() {
+    for param in todays_params() {
         let netuid = (param.scope != Scope::Network).then_some(1);
         let value = match param.name {
             "min_allowed_uids" => 1,
@@ -314,7 +316,9 @@ fn anybody_sets_every_parameter_that_is_not_built_in_at_any_time() {
             let result = call(&mut state, 19, NOBODY, &dev_set(netuid, param.name, value));
             let expected = match param.who {
                 WhoMaySet::Constant => Err(CallError::CallDisabled),
-                _ if param.name == "runtime" => Err(CallError::CallDisabled),
+                _ if param.name == "runtime" || SPLIT_PARAMS.contains(&param.id) => {
+                    Err(CallError::CallDisabled)
+                }
                 _ => Ok(Event::ParamSet { netuid, setting: Setting { param: param.id, value } }),
             };
             assert_eq!(result.map(|events| events[0].clone()), expected, "{param}");

@@ -293,32 +293,58 @@ fn only_a_corrected_network_has_the_newer_parameters() {
     }
 }
 
-#[test]
-fn a_certificate_that_is_too_long_is_ignored_for_free() {
-    let serve = |ip, bytes| Call::ServeAxonTls { netuid: 1, axon: axon(ip, 4), certificate: vec![7; bytes] };
-    let old = network(Runtime::FIRST, Revision::FIRST);
-    let refusal = admit(&old.state, 1, &signed(&old, "//m1", serve(1, 66)));
-    assert_eq!(refusal.map_err(|error| error.name()), Err("CannotPayFee"));
-    let (mut chain, real) = (network(Runtime::LATEST, Revision::LATEST), account("//m1"));
-    for (ip, bytes) in [(1, 65), (2, 66), (3, 30_000)] {
-        let (_, outcome) = chain.produce(vec![signed(&chain, "//m1", serve(ip, bytes))]);
-        assert_eq!((outcome.receipts[0].result, outcome.receipts[0].fee), (Ok(()), Tao::ZERO));
-        assert_eq!(neurons::axon(&chain.state, 1, &real).map(|axon| axon.info.ip), Some(ip));
-        assert_eq!(neurons::certificate(&chain.state, 1, &real), neurons::Certificate::read(&[7; 65]));
-    }
-    // Like every free call, it enters a block only if it succeeds.
-    prepare(&mut chain, SUDO, &pay("//m1", 1_000_000_000));
+fn serve_tls(ip: u128, bytes: usize) -> Call {
+    Call::ServeAxonTls { netuid: 1, axon: axon(ip, 4), certificate: vec![7; bytes] }
+}
+
+/// Checks that a certificate of this length costs no fee, and that afterwards one of 65 bytes is stored.
+fn check_is_free(chain: &mut MemoryChain, ip: u128, bytes: usize) {
+    let hotkey = account("//m1");
+    let (_, outcome) = chain.produce(vec![signed(chain, "//m1", serve_tls(ip, bytes))]);
+    assert_eq!((outcome.receipts[0].result, outcome.receipts[0].fee), (Ok(()), Tao::ZERO));
+    assert_eq!(neurons::axon(&chain.state, 1, &hotkey).map(|axon| axon.info.ip), Some(ip));
+    assert_eq!(neurons::certificate(&chain.state, 1, &hotkey), neurons::Certificate::read(&[7; 65]));
+}
+
+/// Checks that a call with a certificate of this length, like every free call, enters a block only if it succeeds.
+fn check_must_succeed(chain: &mut MemoryChain, bytes: usize) {
+    prepare(chain, SUDO, &pay("//m1", 1_000_000_000));
     prepare(
-        &mut chain,
+        chain,
         "//m1",
         &Call::AddProxy { delegate: account("//poor"), proxy_type: ProxyType::Any, delay: 0 },
     );
-    let proxied =
-        |ip| Call::Proxy { real, force_proxy_type: None, call: Inner::new(serve(ip, 66)).expect("a call") };
+    let proxied = |ip| Call::Proxy {
+        real: account("//m1"),
+        force_proxy_type: None,
+        call: Inner::new(serve_tls(ip, bytes)).expect("a call"),
+    };
     let admitted =
-        |call| admit(&chain.state, 4, &signed(&chain, "//poor", call)).map_err(|error| error.name());
-    assert_eq!(admitted(serve(4, 66)), Err("HotKeyNotRegisteredInNetwork"));
+        |call| admit(&chain.state, 4, &signed(chain, "//poor", call)).map_err(|error| error.name());
+    assert_eq!(admitted(serve_tls(4, bytes)), Err("HotKeyNotRegisteredInNetwork"));
     assert_eq!([4, u128::MAX].map(proxied).map(admitted), [Ok(()), Err("InvalidIpAddress")]);
+}
+
+#[test]
+fn a_certificate_is_free_and_has_at_most_65_bytes() {
+    let mut chain = network(Runtime::LATEST, Revision::LATEST);
+    check_is_free(&mut chain, 1, 65);
+    let refusal = admit(&chain.state, 2, &signed(&chain, "//m1", serve_tls(2, 66)));
+    assert_eq!(refusal, Err(InvalidTransaction::Call(InvalidValue)));
+    check_must_succeed(&mut chain, 65);
+}
+
+#[test]
+fn runtime_495_ignores_a_certificate_that_is_too_long_for_free() {
+    let old = network(Runtime::up_to(495), Revision::FIRST);
+    let refusal = admit(&old.state, 1, &signed(&old, "//m1", serve_tls(1, 66)));
+    assert_eq!(refusal.map_err(|error| error.name()), Err("CannotPayFee"));
+
+    let mut chain = network(Runtime::up_to(495), Revision::LATEST);
+    for (ip, bytes) in [(1, 65), (2, 66), (3, 30_000)] {
+        check_is_free(&mut chain, ip, bytes);
+    }
+    check_must_succeed(&mut chain, 66);
 }
 
 #[test]

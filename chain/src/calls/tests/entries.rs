@@ -1,36 +1,19 @@
 //! Tests of calls that read many state entries, which may have been created by other accounts. Either the signer must
 //! pay for these reads, or the number of reads must be bounded.
 
+mod runtime_425;
+
 use super::{dissolve::stranger, *};
 use crate::{
     call::Field,
     calls::{continue_dissolution, count_entries, is_dissolution_pending},
     execute::build,
-    extensions::swaps::tests::{announce, hotkey, swap_to},
+    extensions::swaps::tests::hotkey,
     genesis::GenesisSubnet,
-    ledger::{stakes::MAX_HOTKEYS, subnets::Dissolution},
-    testing::change,
+    ledger::{baskets, stakes::MAX_HOTKEYS, subnets::Dissolution},
+    testing::{chain_of, change},
 };
 use std::cell::Cell;
-
-#[test]
-fn reading_many_dividends_costs_more() {
-    let base = dev_state();
-    let mut state = Overlay::new(&base);
-    with_network(&mut state, |network| network.payout_rule = 1);
-    let (hotkey, eve) = (account("//hot"), account("//Eve"));
-    stakes::increase(&mut state, 1, &hotkey, &eve, Alpha::whole(1));
-    stakes::increase(&mut state, ROOT, &hotkey, &account("//Dave"), Alpha::whole(1));
-    let claim = Call::ClaimRoot { subnets: [1].into() };
-    for (rates, expected) in [(256, 0), (300, 88)] {
-        for netuid in 0..rates {
-            claims::credit(&mut state, netuid, &hotkey, Alpha::new(1));
-        }
-        for call in [&announce("//fresh"), &claim] {
-            assert_eq!(count_entries(&state, &block(1), &eve, call, 1_000), Ok(expected), "{call:?}");
-        }
-    }
-}
 
 /// A state that counts how often it is read.
 struct Counted<'a>(&'a MemoryState, Cell<usize>);
@@ -45,29 +28,46 @@ impl StateRead for Counted<'_> {
     }
 }
 
+/// The state of a chain, before and after 1,000 strangers have got an owner and have chosen `//val-b` for auto-stake.
+fn without_and_with_strangers(mut chain: MemoryChain) -> [MemoryState; 2] {
+    let before = chain.state.clone();
+    change(&mut chain, |state| {
+        for key in (0..1_000).map(stranger) {
+            stakes::set_auto_stake(state, &key, 1, &account("//val-b"));
+            stakes::own(state, &key, &account("//Eve"));
+        }
+    });
+    [before, chain.state]
+}
+
+fn reads_of_call(state: &MemoryState, signer: &str, made: &Call) -> usize {
+    reads(state, |state| drop(call(&mut Overlay::new(state), 50, signer, made).expect("works")))
+}
+
 #[test]
-fn entries_of_others_do_not_raise_the_cost_of_a_swap() {
-    let mut base = dev_state();
-    let reads = |base: &MemoryState, signer, swap: &Call| {
-        let counted = Counted(base, Cell::new(0));
-        call(&mut Overlay::new(&counted), 50, signer, swap).expect("works");
-        counted.1.get()
+fn a_swap_reads_entries_of_others_only_if_it_pays_for_them() {
+    let states = without_and_with_strangers(chain());
+    let (old_coldkey, new) = (account("//Ferdie"), account("//new"));
+    let swap_hotkey = |keep_stake| Call::SwapHotkeyV2 {
+        hotkey: account("//val-b"),
+        new_hotkey: new,
+        netuid: None,
+        keep_stake,
     };
-    let swaps = [
-        ("//Ferdie", hotkey("//val-b", "//new", None)),
-        ("//Alice", Call::SwapColdkey { old_coldkey: account("//Ferdie"), new_coldkey: account("//new") }),
-    ];
-    let before: Vec<usize> = swaps.iter().map(|(signer, swap)| reads(&base, signer, swap)).collect();
-    let mut state = Overlay::new(&base);
-    for number in 0..1_000u16 {
-        let stranger = AccountId(std::array::from_fn(|at| number.to_be_bytes()[at % 2]));
-        stakes::set_auto_stake(&mut state, &stranger, 1, &account("//val-b"));
-        stakes::own(&mut state, &stranger, &account("//Eve"));
+    for (signer, swap) in [
+        ("//Ferdie", swap_hotkey(true)),
+        ("//Ferdie", Call::SwapColdkeyNow { new_coldkey: new }),
+        ("//Alice", Call::SwapColdkey { old_coldkey, new_coldkey: new }),
+    ] {
+        let [before, after] = states.each_ref().map(|state| reads_of_call(state, signer, &swap));
+        assert_eq!(before, after, "{swap:?}");
     }
-    let changes = state.into_changes();
-    base.apply(&changes);
-    let after: Vec<usize> = swaps.iter().map(|(signer, swap)| reads(&base, signer, swap)).collect();
-    assert_eq!(before, after);
+
+    // The choices for auto-stake follow the stake, and each costs 30 (peripherals.md section 5.1).
+    let cost = |state| {
+        count_entries(state, &block(50), &old_coldkey, &swap_hotkey(false), u64::MAX).expect("no limit")
+    };
+    assert_eq!(cost(&states[1]) - cost(&states[0]), 1_000 * 30);
 }
 
 fn reads(state: &MemoryState, work: impl FnOnce(&dyn StateRead)) -> usize {
@@ -76,154 +76,42 @@ fn reads(state: &MemoryState, work: impl FnOnce(&dyn StateRead)) -> usize {
     counted.1.get()
 }
 
-/// Creates as many hotkeys as `hotkeys` says, and stakes to all of them for each coldkey. Each hotkey has a root
-/// dividend rate on 100 subnets.
-fn with_dividends(state: &mut Overlay<'_>, hotkeys: usize, coldkeys: &[&str]) {
-    let coldkeys: Vec<AccountId> = coldkeys.iter().map(|uri| account(uri)).collect();
-    for hotkey in (0..hotkeys).map(stranger) {
-        (1..=100).for_each(|netuid| claims::credit(state, netuid, &hotkey, Alpha::ZERO));
-        for coldkey in &coldkeys {
-            stakes::increase(state, 1, &hotkey, coldkey, Alpha::whole(1));
-        }
-    }
-}
-
-#[test]
-fn hotkeys_that_others_gave_do_not_make_a_coldkey_too_large_to_swap() {
-    let base = dev_state();
-    let mut state = Overlay::new(&base);
-    with_dividends(&mut state, MAX_HOTKEYS / 2, &["//Eve"]);
-    call(&mut state, 1, "//Eve", &announce("//fresh")).expect("the swap fits into half a block");
-    call(&mut state, 1, "//fresh", &accept("//Eve")).expect("works");
-    let cost = count_entries(&state, &block(36_001), &account("//Eve"), &swap_to("//fresh"), 125_000);
-    assert_eq!(cost, Ok(256 * (20 + 100)));
-}
-
 #[test]
 fn only_the_entries_of_the_last_call_exceed_a_block() {
     let mut genesis = dev_genesis();
-    // The block has room for one announcement with its entries, plus the base cost of a second announcement.
-    genesis.limits.block_cost = 10_000;
+    // The block has room for one claim with its entries, plus the base cost of a second claim. A claim costs 1,500,
+    // and 4 for each hotkey of its signer beyond the first 16.
+    genesis.limits.block_cost = 4_000;
     let mut chain = MemoryChain::new(&genesis).expect("it builds");
     let signers = ["//Bob", "//Charlie", "//Dave", "//Eve", "//One", "//Two"];
-    change(&mut chain, |state| with_dividends(state, 20, &signers));
+    change(&mut chain, |state| {
+        for coldkey in signers.map(account) {
+            (0..216)
+                .for_each(|number| stakes::increase(state, 1, &stranger(number), &coldkey, Alpha::whole(1)));
+        }
+    });
+    let claim = Call::ClaimRoot { subnets: [1].into() };
     let [few, many] = [2, 6].map(|count| {
-        let announcements = signers[..count].iter().map(|signer| signed(&chain, signer, announce("//fresh")));
-        let draft = chain.draft(announcements.chain([signed(&chain, "//Alice", pay("//Eve", 1))]).collect());
+        let claims = signers[..count].iter().map(|signer| signed(&chain, signer, claim.clone()));
+        let draft = chain.draft(claims.chain([signed(&chain, "//Alice", pay("//Eve", 1))]).collect());
         reads(&chain.state, |state| {
             let (block, _) = build(&chain.network, &chain.head, state, &chain.tree, draft);
             assert_eq!(block.transactions.len(), 2);
-            assert!(block.transactions.iter().all(|taken| taken.body.call == announce("//fresh")));
+            assert!(block.transactions.iter().all(|taken| taken.body.call == claim));
         })
     });
     assert_eq!(few, many);
 }
 
 #[test]
-fn an_announced_swap_is_admitted_without_counting_and_then_succeeds() {
-    let mut chain = chain();
-    change(&mut chain, |state| {
-        with_network(state, |network| network.coldkey_swap_delay = 0);
-        with_dividends(state, 20, &["//old"]);
-        locks::add(state, 1, &account("//old"), &stranger(0), Alpha::whole(1), 0).expect("enough stake");
-        // This amount covers the announcement and the base fee of the swap, but not the cost of the swap's entries.
-        call(state, 0, "//Eve", &pay("//old", 110_000_000)).expect("works");
-        call(state, 0, "//old", &announce("//fresh")).expect("works");
-    });
-    let swap = signed(&chain, "//old", swap_to("//fresh"));
-    let mut used = chain.clone();
-    change(&mut used, |state| stakes::own(state, &account("//new"), &account("//fresh")));
-    let refusal = InvalidTransaction::Call(CallError::ColdKeyAlreadyAssociated);
-    assert_eq!(admit(&used.state, 1, &swap), Err(refusal));
-    assert!(reads(&chain.state, |state| assert_eq!(admit(state, 1, &swap), Ok(()))) < 100);
-    assert_eq!(chain.produce(vec![swap]).1.receipts[0].result, Ok(()));
-}
-
-#[test]
-fn an_announced_swap_that_became_too_large_pays_once_and_waits_again() {
-    let mut genesis = dev_genesis();
-    genesis.limits.block_cost = 22_000;
-    let mut chain = MemoryChain::new(&genesis).expect("it builds");
-    change(&mut chain, |state| {
-        with_network(state, |network| network.coldkey_swap_delay = 2);
-        call(state, 0, "//Eve", &announce("//fresh")).expect("works");
-        with_dividends(state, 20, &["//Eve"]);
-    });
-    for expected in [None, Some(Err(CallError::TooMuchForABlock)), None] {
-        let receipts = chain.produce(vec![signed(&chain, "//Eve", swap_to("//fresh"))]).1.receipts;
-        assert_eq!(receipts.first().map(|receipt| receipt.result), expected);
-    }
-}
-
-fn accept(old: &str) -> Call {
-    Call::AcceptColdkeySwap { old_coldkey: account(old) }
-}
-
-#[test]
-fn strangers_who_copy_an_announced_hash_cannot_fill_the_successor() {
-    let (base, refused) = (dev_state(), Err(CallError::TooManyHotkeys));
-    let (mut state, mut hotkeys) = (Overlay::new(&base), (0..).map(stranger));
-    locks::set_accepts_locked_alpha(&mut state, &account("//fresh"), true);
-    let swaps = [
-        ("//a", MAX_HOTKEYS, refused),
-        ("//b", MAX_HOTKEYS / 2, Ok(())),
-        ("//c", 1, refused),
-        ("//old", MAX_HOTKEYS, Ok(())),
-    ];
-    for (uri, count, _) in swaps {
-        let coldkey = account(uri);
-        hotkeys.by_ref().take(count).for_each(|hotkey| stakes::own(&mut state, &hotkey, &coldkey));
-        call(&mut state, 1, "//Eve", &pay(uri, 1_000_000_000)).expect("works");
-        call(&mut state, 1, uri, &announce("//fresh")).expect("works");
-    }
-    assert_eq!(
-        call(&mut state, 2, "//Eve", &accept("//a")),
-        Err(CallError::AnnouncedColdkeyHashDoesNotMatch)
-    );
-    // An acceptance applies to one announcement only, not to later announcements of the same coldkey.
-    call(&mut state, 50_000, "//a", &announce("//Eve")).expect("works");
-    call(&mut state, 50_000, "//Eve", &accept("//a")).expect("works");
-    call(&mut state, 100_000, "//a", &announce("//fresh")).expect("works");
-    call(&mut state, 100_000, "//fresh", &accept("//old")).expect("works");
-    for (uri, _, expected) in swaps {
-        assert_eq!(call(&mut state, 150_000, uri, &swap_to("//fresh")).map(drop), expected, "{uri}");
-    }
-}
-
-#[test]
-fn a_coldkey_swap_fills_only_half_the_list_of_a_successor_that_has_not_agreed() {
-    let (base, half) = (dev_state(), MAX_HOTKEYS / 2);
-    let refused = Err(CallError::TooManyHotkeys);
-    for (hotkeys, agrees, expected) in
-        [(half, false, Ok(())), (half + 1, false, refused), (MAX_HOTKEYS, true, Ok(()))]
-    {
-        let mut state = Overlay::new(&base);
-        (0..hotkeys).for_each(|number| stakes::own(&mut state, &stranger(number), &account("//old")));
-        call(&mut state, 1, "//Eve", &pay("//old", 1_000_000_000)).expect("works");
-        call(&mut state, 1, "//old", &announce("//fresh")).expect("works");
-        if agrees {
-            call(&mut state, 2, "//fresh", &accept("//old")).expect("works");
-        }
-        assert_eq!(call(&mut state, 36_001, "//old", &swap_to("//fresh")).map(drop), expected, "{hotkeys}");
-    }
-}
-
-#[test]
-fn a_swap_gives_nothing_to_a_coldkey_whose_own_swap_is_announced() {
-    let base = dev_state();
-    let mut state = Overlay::new(&base);
-    locks::set_accepts_locked_alpha(&mut state, &account("//Two"), true);
-    call(&mut state, 1, "//Eve", &announce("//Two")).expect("works");
-    call(&mut state, 2, "//Two", &announce("//fresh")).expect("works");
-    assert_eq!(call(&mut state, 36_001, "//Eve", &swap_to("//Two")), Err(CallError::ColdkeySwapAnnounced));
-}
-
-#[test]
 fn swaps_of_a_hotkey_do_not_fill_the_lists_of_its_stakers() {
-    let base = dev_state();
+    check_lists_of_stakers(&dev_state());
+}
+
+fn check_lists_of_stakers(base: &MemoryState) {
     let (old, eve, amount) = (account("//val-b"), account("//Eve"), Tao::whole(10));
     for (swapped, holder) in [(None, "//new"), (Some(1), "//val-b"), (Some(ROOT), "//val-b")] {
-        let mut state = Overlay::new(&base);
+        let mut state = Overlay::new(base);
         claims::credit(&mut state, 1, &old, Alpha::whole(1));
         for netuid in [ROOT, 1] {
             call(&mut state, 1, "//Eve", &Call::AddStake { hotkey: old, netuid, amount }).expect("works");
@@ -236,43 +124,42 @@ fn swaps_of_a_hotkey_do_not_fill_the_lists_of_its_stakers() {
             let unstake = Call::RemoveStakeFullLimit { hotkey: account(holder), netuid, limit: None };
             call(&mut state, 51, "//Eve", &unstake).expect("the stake is there");
         }
+        // Only runtime 425 has these watermarks.
         assert!(claims::claimed(&state, 1, &account("//new"), &eve) <= 1, "{swapped:?}");
     }
 }
 
 #[test]
-fn dividends_of_former_stakers_follow_a_swapped_hotkey() {
+fn basket_shares_of_former_stakers_follow_a_swapped_hotkey() {
     let base = dev_state();
     let (old, new, eve) = (account("//val-b"), account("//new"), account("//Eve"));
     for swapped in [None, Some(ROOT)] {
         let mut state = Overlay::new(&base);
-        with_network(&mut state, |network| network.payout_rule = 1);
-        claims::set_claim_type(&mut state, &eve, &RootClaimType::Keep);
         let stake = Call::AddStake { hotkey: old, netuid: ROOT, amount: Tao::whole(10_000) };
         call(&mut state, 1, "//Eve", &stake).expect("works");
-        claims::credit(&mut state, 1, &old, Alpha::whole(8));
+        baskets::credit(&mut state, 1, &old, Alpha::whole(8));
         let unstake = Call::RemoveStakeFullLimit { hotkey: old, netuid: ROOT, limit: None };
         call(&mut state, 2, "//Eve", &unstake).expect("works");
-        let owed = claims::owed(&state, 1, &old, &eve);
-        assert!(owed > Alpha::whole(1));
+        let owed = baskets::owed(&state, &old, &eve);
+        assert!(owed > 0);
         call(&mut state, 50, "//Ferdie", &hotkey("//val-b", "//new", swapped)).expect("works");
-        call(&mut state, 51, "//Eve", &Call::ClaimRoot { subnets: [1].into() }).expect("works");
-        assert!(stakes::stake(&state, 1, &new, &eve).units().abs_diff(owed.units()) <= 1, "{swapped:?}");
+        assert_eq!([old, new].map(|hotkey| baskets::owed(&state, &hotkey, &eve)), [0, owed], "{swapped:?}");
     }
 }
 
 #[test]
-fn dividends_that_moved_without_their_stake_do_not_fill_the_list_either() {
+fn basket_shares_that_moved_without_their_stake_do_not_fill_the_list_of_a_staker() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let (old, coldkey) = (account("//val-b"), account("//full"));
-    with_network(&mut state, |network| network.payout_rule = 1);
     stakes::increase(&mut state, ROOT, &old, &coldkey, Alpha::whole(10));
-    claims::credit(&mut state, 1, &old, Alpha::whole(1));
+    baskets::credit(&mut state, 1, &old, Alpha::whole(1));
+    // With this stake, the staker still needs the old hotkey after a swap on root.
+    stakes::increase(&mut state, 1, &old, &coldkey, Alpha::whole(1));
     (1..MAX_HOTKEYS / 2).for_each(|number| stakes::own(&mut state, &stranger(number), &coldkey));
     call(&mut state, 50, "//Ferdie", &hotkey("//val-b", "//new", Some(ROOT))).expect("works");
-    call(&mut state, 5_000, "//Ferdie", &hotkey("//new", "//newer", None)).expect("works");
-    assert!(!claims::owed(&state, 1, &account("//newer"), &coldkey).is_zero());
+    call(&mut state, 7_251, "//Ferdie", &hotkey("//new", "//newer", None)).expect("works");
+    assert!(baskets::owed(&state, &account("//newer"), &coldkey) > 0);
     assert_eq!(stakes::staking_hotkeys(&state, &coldkey).len(), MAX_HOTKEYS / 2);
 }
 
@@ -292,10 +179,10 @@ fn a_swap_pays_for_the_parents_of_its_hotkey_and_for_all_requests() {
 }
 
 #[test]
-fn locks_and_parents_on_many_subnets_cannot_prevent_a_swap_that_keeps_the_stake() {
+fn parents_on_many_subnets_cannot_prevent_a_swap_that_keeps_the_stake() {
     let mut genesis = dev_genesis();
-    // The block has room for the call itself, for the locks on one subnet, and for the parents on two subnets.
-    genesis.limits.block_cost = 20_000 + 12_000 + 2_500;
+    // The block has room for the call itself, and for the parents on two subnets.
+    genesis.limits.block_cost = 20_000 + 2_500;
     let first = genesis.subnets[0].clone();
     genesis.subnets.extend((2..=3).map(|netuid| GenesisSubnet { netuid, ..first.clone() }));
     let (mut chain, old, new) =
@@ -303,19 +190,12 @@ fn locks_and_parents_on_many_subnets_cannot_prevent_a_swap_that_keeps_the_stake(
     change(&mut chain, |state| {
         for netuid in 1..=3 {
             (0..100).for_each(|number| children::link(state, netuid, &stranger(number), (1, old)));
-            for coldkey in (0..600).map(stranger) {
-                stakes::increase(state, netuid, &old, &coldkey, Alpha::new(1_000));
-                locks::add(state, netuid, &coldkey, &old, Alpha::new(1_000), 0).expect("enough stake");
-            }
-            stakes::decrease(state, netuid, &old, &account("//Ferdie"), Alpha::whole(1));
         }
     });
     let swap = Call::SwapHotkeyV2 { hotkey: old, new_hotkey: new, netuid: None, keep_stake: true };
     assert_eq!(chain.produce(vec![signed(&chain, "//Ferdie", swap)]).1.receipts[0].result, Ok(()));
     let state = &chain.state;
-    let moved =
-        |netuid| (locks::lockers(state, netuid, &new).count(), children::parents(state, netuid, &new).len());
-    assert_eq!([1, 2, 3].map(moved), [(600, 100), (0, 100), (0, 0)]);
+    assert_eq!([1, 2, 3].map(|netuid| children::parents(state, netuid, &new).len()), [100, 100, 0]);
     assert_eq!((neurons::registrations(state, &old).len(), violations(state)), (0, vec![]));
 }
 

@@ -1,7 +1,10 @@
 //! Parameters: who can set them, when, and to which values.
 
 use super::*;
-use crate::params::{Rate, Window};
+use crate::{
+    params::{Rate, Window},
+    testing::chain_of,
+};
 
 fn set(netuid: Option<u16>, name: &str, value: i128) -> Call {
     let param = Param::by_name(name).map_or(ParamId(u16::MAX), |param| param.id);
@@ -46,7 +49,7 @@ fn errors() {
                 set(Some(ROOT), "burn_half_life", 1),
                 CallError::NotPermittedOnRootSubnet,
             ),
-            ("no such subnet", |_| {}, "//Alice", set(Some(9), "tempo", 1), CallError::SubnetDoesNotExist),
+            ("no such subnet", |_| {}, "//Alice", set(Some(9), "tempo", 1), CallError::SubnetNotExists),
             ("a stranger on no subnet", |_| {}, "//nobody", set(Some(9), "tempo", 1), CallError::BadOrigin),
             ("a stranger", |_| {}, "//Bob", set(Some(1), "tempo", 360), CallError::BadOrigin),
             (
@@ -170,7 +173,7 @@ fn the_tempo_is_checked_before_the_freeze_window_and_the_rate_limit() {
 #[test]
 fn governance_can_set_every_parameter_but_the_fixed_ones() {
     let base = dev_state();
-    for param in params_of_425().filter(|param| !matches!(param.who, WhoMaySet::Fixed | WhoMaySet::Constant))
+    for param in todays_params().filter(|param| !matches!(param.who, WhoMaySet::Fixed | WhoMaySet::Constant))
     {
         let mut state = Overlay::new(&base);
         let netuid = (param.scope != Scope::Network).then_some(1);
@@ -232,19 +235,24 @@ const REFUSED: &[(&str, &[i128], CallError)] = &[
     ("max_allowed_validators", &[257], CallError::MaxValidatorsLargerThanMaxUIds),
     ("bonds_moving_average", &[975_001], CallError::BondsMovingAverageMaxReached),
     ("alpha_sigmoid_steepness", &[-1], CallError::NegativeSigmoidSteepness),
-    ("alpha_low", &[1_637, 65_535, 65_536], CallError::AlphaLowOutOfRange),
-    ("alpha_high", &[1_637], CallError::AlphaHighTooLow),
-    ("alpha_high", &[1_638], CallError::AlphaLowOutOfRange),
+    ("alpha_low", &[1_638, 65_535, 65_536], CallError::AlphaLowOutOfRange),
+    ("alpha_high", &[1_638], CallError::AlphaHighTooLow),
+    ("alpha_high", &[1_639], CallError::AlphaLowOutOfRange),
     ("activity_cutoff", &[359], CallError::ActivityCutoffTooLow),
     ("reveal_period", &[0], CallError::RevealPeriodTooSmall),
     ("reveal_period", &[101], CallError::RevealPeriodTooLarge),
     ("min_childkey_take", &[65_535], CallError::InvalidValue),
     ("mechanism_count", &[16], CallError::InvalidValue),
+    // One way to register must stay open.
+    ("registration_allowed", &[0], CallError::InvalidValue),
 ];
 
 /// A state in which //Eve owns subnet 1. Rate limits and liquid alpha are on, and there is no freeze window.
 fn prepared() -> MemoryState {
-    let mut base = dev_state();
+    prepare(dev_state())
+}
+
+fn prepare(mut base: MemoryState) -> MemoryState {
     let mut state = Overlay::new(&base);
     let subnet = subnets::subnet(&state, 1).expect("subnet 1");
     subnets::put_subnet(&mut state, 1, &subnets::Subnet { owner: Some(account(OWNER)), ..subnet });
@@ -259,8 +267,24 @@ fn prepared() -> MemoryState {
     base
 }
 
-fn of_subnets() -> impl Iterator<Item = &'static Param> {
-    params_of_425().filter(|param| param.scope != Scope::Network)
+/// A parameter with the terms that it has today on a subnet with Yuma consensus. The registry has older ones for some.
+fn with_todays_terms(param: &Param) -> Param {
+    let for_owner =
+        |min, max| Param { min, max, who: WhoMaySet::Owner(min, max), rate: Rate::Setting, ..*param };
+    match param.id {
+        // More slots need Null consensus.
+        ParamId::max_allowed_uids => for_owner(1, 256),
+        ParamId::max_burn => for_owner(param.min, u64::MAX.into()),
+        ParamId::alpha_low | ParamId::alpha_high => for_owner(1_639, 65_535),
+        ParamId::difficulty | ParamId::min_difficulty => for_owner(0, u64::MAX.into()),
+        ParamId::registration_allowed => Param { window: Window::Frozen, ..for_owner(0, 1) },
+        ParamId::adjustment_interval => Param { window: Window::Open, ..*param },
+        _ => *param,
+    }
+}
+
+fn of_subnets() -> impl Iterator<Item = Param> {
+    todays_params().filter(|param| param.scope != Scope::Network).map(with_todays_terms)
 }
 
 fn place(param: &Param) -> Option<u16> {
@@ -301,44 +325,59 @@ fn check_value(base: &MemoryState, signer: &str, param: &Param, value: i128, (mi
         }
     };
     let after = if expected.is_ok() { Some(value) } else { before };
-    // `ParamSet` is the first event. Events of side effects may follow it.
-    let said = set_param(&mut state, NOW, signer, param, value).map(|events| events.into_iter().next());
+    // Side effects have events of their own.
+    let is_own =
+        |event: &Event| matches!(event, Event::ParamSet { setting, .. } if setting.param == param.id);
+    let said = set_param(&mut state, NOW, signer, param, value).map(|events| events.into_iter().find(is_own));
     assert_eq!(said, expected, "{signer} sets {param} to {value}");
     assert_eq!(stored(&state, param), after, "{signer} sets {param} to {value}");
+}
+
+/// Checks who can set `param`, and the ends of each signer's range.
+fn check_ranges(base: &MemoryState, param: &Param) {
+    let ranges: &[(&str, Option<(i128, i128)>)] = match param.who {
+        WhoMaySet::Owner(min, max) => &[(SUDO, Some((param.min, param.max))), (OWNER, Some((min, max)))],
+        WhoMaySet::Root => &[(SUDO, Some((param.min, param.max))), (OWNER, None)],
+        WhoMaySet::Fixed | WhoMaySet::Constant => &[(OWNER, None)],
+    };
+    for &(signer, range) in ranges {
+        let Some((min, max)) = range else { continue };
+        for value in [min - 1, min, ordinary(param).clamp(min, max), max, max + 1] {
+            check_value(base, signer, param, value, (min, max));
+        }
+    }
+    for (signer, _) in ranges.iter().filter(|(_, range)| range.is_none()).chain(&[(STRANGER, None)]) {
+        let result = set_param(&mut Overlay::new(base), NOW, signer, param, ordinary(param));
+        assert_eq!(result, Err(CallError::BadOrigin), "{signer} sets {param}");
+    }
 }
 
 #[test]
 fn each_signer_can_set_the_parameters_of_its_range() {
     let base = prepared();
-    for param in params_of_425() {
-        let ranges: &[(&str, Option<(i128, i128)>)] = match param.who {
-            WhoMaySet::Owner(min, max) => &[(SUDO, Some((param.min, param.max))), (OWNER, Some((min, max)))],
-            WhoMaySet::Root => &[(SUDO, Some((param.min, param.max))), (OWNER, None)],
-            WhoMaySet::Fixed | WhoMaySet::Constant => &[(OWNER, None)],
-        };
-        for &(signer, range) in ranges {
-            let Some((min, max)) = range else { continue };
-            let max = match param.id {
-                // More slots need Null consensus.
-                ParamId::max_allowed_uids => 256,
-                ParamId::max_burn => u64::MAX.into(),
-                _ => max,
-            };
-            for value in [min - 1, min, ordinary(param).clamp(min, max), max, max + 1] {
-                check_value(&base, signer, param, value, (min, max));
-            }
-        }
-        for (signer, _) in ranges.iter().filter(|(_, range)| range.is_none()).chain(&[(STRANGER, None)]) {
-            let result = set_param(&mut Overlay::new(&base), NOW, signer, param, ordinary(param));
-            assert_eq!(result, Err(CallError::BadOrigin), "{signer} sets {param}");
-        }
+    for param in todays_params() {
+        check_ranges(&base, &with_todays_terms(param));
+    }
+}
+
+#[test]
+fn replaced_parameters_can_be_set_only_under_runtime_425() {
+    let (old, today) = (prepare(chain_of(425).state), prepared());
+    for (id, error) in REPLACED {
+        let param = Param::by_id(id).expect("a parameter");
+        check_ranges(&old, param);
+        assert_eq!(
+            set_param(&mut Overlay::new(&today), NOW, SUDO, param, param.default),
+            Err(error),
+            "{param}"
+        );
     }
 }
 
 #[test]
 fn fixed_parameters_cannot_be_set() {
     let base = prepared();
-    for param in params_of_425().filter(|param| matches!(param.who, WhoMaySet::Fixed | WhoMaySet::Constant)) {
+    for param in todays_params().filter(|param| matches!(param.who, WhoMaySet::Fixed | WhoMaySet::Constant)) {
         let result = set_param(&mut Overlay::new(&base), NOW, SUDO, param, param.default);
         assert_eq!(result, Err(CallError::CallDisabled), "{param}");
     }
@@ -347,13 +386,17 @@ fn fixed_parameters_cannot_be_set() {
 #[test]
 fn a_parameter_is_set_where_it_belongs() {
     let base = prepared();
-    for param in params_of_425() {
+    for param in todays_params() {
         let missing = match param.id {
             ParamId::mechanism_count | ParamId::fee_rate => CallError::MechanismDoesNotExist,
+            ParamId::tempo | ParamId::voting_power_ema_alpha | ParamId::epoch_consensus => {
+                CallError::SubnetNotExists
+            }
             _ => CallError::SubnetDoesNotExist,
         };
         let on_root = match param.who {
             WhoMaySet::Fixed | WhoMaySet::Constant => CallError::CallDisabled,
+            _ if param.id == ParamId::epoch_consensus => CallError::InvalidValue,
             _ => CallError::NotPermittedOnRootSubnet,
         };
         let wrong: &[(Option<u16>, CallError)] = match param.scope {
@@ -375,12 +418,11 @@ fn a_parameter_is_set_where_it_belongs() {
 }
 
 /// Applies `freeze` to the state. Then lets each signer change each subnet parameter. The change must fail exactly if
-/// the registry marks the parameter as frozen for that signer. Only `adjustment_interval` is open despite its row.
+/// the parameter's terms mark it as frozen for that signer.
 fn check_frozen(freeze: impl Fn(&mut Overlay<'_>)) {
     let base = prepared();
     for param in of_subnets() {
-        let window = if param.id == ParamId::adjustment_interval { Window::Open } else { param.window };
-        let bound: &[(&str, bool)] = match (param.who, window) {
+        let bound: &[(&str, bool)] = match (param.who, param.window) {
             (WhoMaySet::Fixed | WhoMaySet::Constant, _) => &[],
             (WhoMaySet::Root, window) => &[(SUDO, window == Window::Frozen)],
             (_, window) => &[(SUDO, window == Window::Frozen), (OWNER, window != Window::Open)],
@@ -388,7 +430,7 @@ fn check_frozen(freeze: impl Fn(&mut Overlay<'_>)) {
         for &(signer, is_bound) in bound {
             let mut state = Overlay::new(&base);
             freeze(&mut state);
-            let result = set_param(&mut state, NOW, signer, param, ordinary(param)).map(drop);
+            let result = set_param(&mut state, NOW, signer, &param, ordinary(&param)).map(drop);
             let frozen = Err(CallError::AdminActionProhibitedDuringWeightsWindow);
             assert_eq!(result, if is_bound { frozen } else { Ok(()) }, "{signer} sets {param}");
         }
@@ -433,21 +475,21 @@ fn only_the_owner_cannot_set_a_parameter_twice_in_a_row() {
             Rate::Mechanisms => 7_200,
         };
         let mut state = Overlay::new(&base);
-        let value = ordinary(param);
+        let value = ordinary(&param);
         for block in [NOW, NOW] {
-            set_param(&mut state, block, SUDO, param, value).expect("governance has no rate limit");
+            set_param(&mut state, block, SUDO, &param, value).expect("governance has no rate limit");
         }
         // Governance may have changed the tempo; the owner's rate limit uses the current tempo.
         let mut values = params::subnet(&state, 1);
         values.tempo = 20;
         params::put_subnet(&mut state, 1, &values);
-        set_param(&mut state, NOW, OWNER, param, value).expect("no rate limit applies yet");
+        set_param(&mut state, NOW, OWNER, &param, value).expect("no rate limit applies yet");
         if wait > 0 {
-            let early = set_param(&mut state, NOW + wait - 1, OWNER, param, value);
+            let early = set_param(&mut state, NOW + wait - 1, OWNER, &param, value);
             assert_eq!(early, Err(CallError::TxRateLimitExceeded), "{param}");
         }
-        set_param(&mut state, NOW + wait - 1, SUDO, param, value).expect("governance is still exempt");
-        set_param(&mut state, NOW + wait, OWNER, param, value).expect("the wait is over");
+        set_param(&mut state, NOW + wait - 1, SUDO, &param, value).expect("governance is still exempt");
+        set_param(&mut state, NOW + wait, OWNER, &param, value).expect("the wait is over");
     }
 }
 

@@ -16,8 +16,16 @@ const TAO: u64 = 1_000_000_000;
 
 /// The same network under runtime 425 and under the newest one.
 fn chains() -> [MemoryChain; 2] {
-    [Runtime::FIRST, Runtime::LATEST]
-        .map(|runtime| MemoryChain::new(&two_subnets().with_runtime(runtime)).expect("the genesis builds"))
+    [Runtime::FIRST, Runtime::LATEST].map(chain_with)
+}
+
+fn chain_with(runtime: &Runtime) -> MemoryChain {
+    MemoryChain::new(&two_subnets().with_runtime(runtime)).expect("the genesis builds")
+}
+
+/// The same network under runtimes 425 and 495, and under the newest one.
+fn three_chains() -> [MemoryChain; 3] {
+    [Runtime::FIRST, Runtime::up_to(495), Runtime::LATEST].map(chain_with)
 }
 
 fn both() -> [Bare; 2] {
@@ -43,7 +51,7 @@ fn move_stake(destination_netuid: u16, amount: u64) -> Call {
 }
 
 #[test]
-fn a_move_with_a_limit_works_under_both_runtimes() {
+fn a_move_with_a_limit_works_under_runtime_425_too() {
     let (origin_hotkey, destination_hotkey) = (account("//val-b"), account("//val-c"));
     let (origin_netuid, destination_netuid, amount) = (1, 2, Alpha::whole(1_000));
     let limited = |allow_partial| Call::MoveStakeLimit {
@@ -65,7 +73,7 @@ fn a_move_with_a_limit_works_under_both_runtimes() {
 }
 
 #[test]
-fn a_transfer_can_change_the_hotkey_under_both_runtimes() {
+fn a_transfer_can_change_the_hotkey_under_runtime_425_too() {
     let (destination_coldkey, amount, min_received) = (account("//Eve"), Alpha::whole(8), Alpha::ZERO);
     let (origin_hotkey, destination_hotkey) = (account("//val-b"), account("//val-c"));
     let (origin_netuid, destination_netuid) = (1, 1);
@@ -133,22 +141,22 @@ fn the_retired_calls_of_owners_do_nothing() {
 }
 
 #[test]
-fn fees_are_recycled() {
+fn only_runtime_495_recycles_fees() {
     let sale = Call::RemoveStake { hotkey: account("//val-b"), netuid: ROOT, amount: Alpha::whole(1) };
     // The second signer has no TAO, so its stake pays.
     for (signer, call) in [("//Two", Call::Remark { bytes: Vec::new() }), ("//Ferdie", sale)] {
-        let destroyed = chains().map(|mut chain| {
+        let destroyed = three_chains().map(|mut chain| {
             let all = Call::TransferAll { to: account("//One"), keep_alive: false };
             chain.produce(vec![signed(&chain, "//Ferdie", all)]);
             let mut idle = chain.clone();
             idle.produce(Vec::new());
             let (_, outcome) = chain.produce(vec![signed(&chain, signer, call.clone())]);
             assert_eq!((outcome.receipts[0].result, violations(&chain.state)), (Ok(()), vec![]));
-            let total = |chain: &MemoryChain| issuance::issuance(&chain.state).total;
+            let total = |chain: &MemoryChain| issuance::in_accounts(&chain.state);
             assert!(!outcome.receipts[0].fee.is_zero());
             (total(&idle).saturating_sub(total(&chain)), outcome.receipts[0].fee)
         });
-        assert_eq!((destroyed[0].0, destroyed[1].0), (Tao::ZERO, destroyed[1].1), "{call:?}");
+        assert_eq!(destroyed.map(|(tao, _)| tao), [Tao::ZERO, destroyed[1].1, Tao::ZERO], "{call:?}");
     }
 }
 
@@ -168,11 +176,14 @@ fn a_slot_on_root_costs_tao_and_lends_to_every_owner() {
     net.next_block();
     assert_eq!(net.call("//nobody", &join_root("//new")), Err(CallError::InsufficientTaoBalance));
     let (price, issued) = (net.subnet(ROOT).burn, issuance::issuance(&net.state).total);
+    let burned = issuance::removed(&net.state).burned;
     assert!(
         net.must("//Eve", join_root("//new"))
             .contains(&Event::PricePaid { who: account("//Eve"), amount: price })
     );
-    assert_eq!(issued.saturating_sub(issuance::issuance(&net.state).total), price);
+    // Burned TAO still counts as issued.
+    assert_eq!(issuance::removed(&net.state).burned, burned.saturating_add(price));
+    assert_eq!(issuance::issuance(&net.state).total, issued);
     assert!(!price.is_zero() && net.subnet(ROOT).burn > price);
     net.must("//Eve", Call::RegisterNetwork { hotkey: account("//owner") });
     for (netuid, owner) in [(1, "//val-a"), (2, "//val-a"), (3, "//owner")] {
@@ -195,6 +206,11 @@ fn a_full_root_replaces_the_poorest_member_that_is_not_immune() {
     net.must(
         "//One",
         Call::RemoveStake { hotkey: account("//val-c"), netuid: ROOT, amount: Alpha::whole(1) },
+    );
+    net.must("//Eve", Call::TryAssociateHotkey { hotkey: account("//newer") });
+    net.must(
+        "//Eve",
+        Call::AddStake { hotkey: account("//newer"), netuid: ROOT, amount: Tao::whole(30_000) },
     );
     net.must("//Eve", join_root("//newer"));
     assert_eq!(neurons::uid(&net.state, ROOT, &account("//val-c")), None);
@@ -237,8 +253,9 @@ fn lend(net: &mut Bare, parent: &str, child: &str) {
 }
 
 #[test]
-fn the_childkey_take_goes_to_the_owner_alone() {
-    let gains = both().map(|mut net| {
+fn only_runtime_495_gives_the_childkey_take_to_the_owner_alone() {
+    let gains = three_chains().map(|chain| {
+        let mut net = Bare { state: chain.state, block: block(1) };
         net.change(|state| {
             with_network(state, |network| network.tao_weight = 0);
             stakes::set_take(state, &account("//val-b"), 0, 0);
@@ -250,7 +267,7 @@ fn the_childkey_take_goes_to_the_owner_alone() {
         (gain("//Ferdie", 5_000), gain("//Two", 1_000))
     });
     // The child's own 6,000 alpha earn 600. It takes a fifth of the parent's 400. The nominator has a sixth.
-    assert_eq!(gains, [(567, 113), (580, 100)]);
+    assert_eq!(gains, [(567, 113), (580, 100), (567, 113)]);
 }
 
 #[test]

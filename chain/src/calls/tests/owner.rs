@@ -90,7 +90,7 @@ fn errors_of_starting() {
                 },
                 "//Alice",
                 start(1),
-                CallError::NeedWaitingMoreBlocksToStarCall,
+                CallError::StartCallNotReady,
             ),
         ],
     );

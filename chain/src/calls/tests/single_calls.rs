@@ -1,6 +1,10 @@
 //! Tests of weights for several subnets, and of setting a balance.
 
-use super::{properties::Bare, *};
+use super::{
+    limits::{network, network_of},
+    properties::Bare,
+    *,
+};
 use CallError::*;
 
 #[track_caller]
@@ -19,7 +23,54 @@ pub(crate) fn started() -> Bare {
 
 #[test]
 fn a_batch_of_weights_reports_each_subnet_and_needs_one_success() {
-    let (mut chain, hotkey) = (started(), account("//val-a"));
+    let (mut chain, hotkey) = (network(""), account("//val-a"));
+    // The checks before the call do not look at the UIDs, so an unknown one fails only its own subnet.
+    let weights = |rows: &[(u16, u16)]| Call::BatchSetWeights {
+        netuids: rows.iter().map(|(netuid, _)| *netuid).collect(),
+        weights: rows.iter().map(|(_, uid)| vec![(3, 1), (*uid, 2)]).collect(),
+        version_keys: vec![0; rows.len()],
+    };
+    chain.fails("//val-a", weights(&[]), InvalidBatchLength);
+    chain.fails("//val-a", weights(&[(1, 4), (ROOT, 4)]), CanNotSetRootNetworkWeights);
+    chain.fails("//val-a", weights(&[(2, 200), (1, 3)]), UidVecContainInvalidOne);
+
+    assert_eq!(
+        make(&mut chain, "//val-a", weights(&[(2, 200), (1, 4)])),
+        [
+            Event::WeightsSet { netuid: 1, mechanism: 0, uid: 0 },
+            Event::BatchWeightItemFailed { netuid: 2, error: UidVecContainInvalidOne },
+            Event::BatchWeightsCompleted { netuids: vec![2, 1], hotkey },
+        ]
+    );
+    assert_eq!(epochs::weights(&chain.state, 1, 0), [(3, 32_768), (4, 65_535)]);
+}
+
+#[test]
+fn a_batch_of_commits_reports_each_subnet() {
+    let (mut chain, hotkey) =
+        (network("commit_reveal_enabled=1@2 weights_set_rate_limit=0@2"), account("//val-a"));
+    let commits =
+        |netuids: Vec<u16>| Call::BatchCommitWeights { netuids, commit_hashes: vec![Hash::ZERO; 2] };
+    chain.fails("//val-a", commits(vec![2]), InputLengthsUnequal);
+    chain.fails("//val-a", commits(vec![2, 1]), CommitRevealDisabled);
+
+    // A full queue fails only its own subnet.
+    for _ in 0..10 {
+        chain.ok("//val-a", Call::CommitWeights { netuid: 2, mechanism: 0, hash: Hash::ZERO });
+    }
+    assert_eq!(
+        make(chain.given("commit_reveal_enabled=1"), "//val-a", commits(vec![2, 1])),
+        [
+            Event::WeightsCommitted { hotkey, netuid: 1, mechanism: 0, hash: Hash::ZERO },
+            Event::BatchWeightItemFailed { netuid: 2, error: TooManyUnrevealedCommits },
+            Event::BatchWeightsCompleted { netuids: vec![2, 1], hotkey },
+        ]
+    );
+}
+
+#[test]
+fn under_runtime_425_the_setting_of_commit_reveal_fails_only_its_own_subnet() {
+    let (mut chain, hotkey) = (network_of(425, "commit_reveal_enabled=1@2"), account("//val-a"));
     let weights = |netuids: &[u16]| Call::BatchSetWeights {
         netuids: netuids.to_vec(),
         weights: vec![vec![(3, 1), (4, 2)]; netuids.len()],

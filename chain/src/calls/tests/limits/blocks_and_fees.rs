@@ -129,13 +129,16 @@ fn too_many_entries_are_blamed_on_the_tightest_limit() {
 }
 
 #[test]
-fn tips_in_safe_mode_and_during_a_coldkey_swap() {
-    let mut chain = network("coldkey_swap_delay=0 coldkey_swap_reannounce_delay=0");
-    chain.limit([UNIT, UNIT + 1], "TipTooHigh", |chain, tip| {
+fn tips_in_safe_mode() {
+    network("").limit([UNIT, UNIT + 1], "TipTooHigh", |chain, tip| {
         chain.ok("//Alice", Call::EnterSafeMode);
         offer(chain, "//Bob", Call::RemoveProxies, tip)
     });
+}
 
+#[test]
+fn tips_during_an_announced_coldkey_swap_under_runtime_495() {
+    let mut chain = network_of(495, "coldkey_swap_delay=0 coldkey_swap_reannounce_delay=0");
     chain.ok("//Bob", announce("//new"));
     let fee = fee_of(&chain, Call::ClearColdkeySwapAnnouncement);
     chain.limit([fee, fee + 1], "TipTooHigh", |chain, tip| {
@@ -206,12 +209,23 @@ fn the_entries_that_a_call_pays_for() {
     });
     assert_eq!(costs, [(0, 100 + 4 * 16), (4, 100 + 4 * (17 + 3))]);
 
-    // A claim of too many subnets fails before it reads anything.
+    // A claim ignores its list of subnets, and reads the hotkeys.
     chain.with_hotkeys("//Bob", 0..17);
     assert_eq!(
         [5u16, 6].map(|end| count(&chain, body.signer, Call::ClaimRoot { subnets: (0..end).collect() })),
-        [2, 0]
+        [4, 4]
     );
+}
+
+#[test]
+fn under_runtime_425_a_claim_of_too_many_subnets_fails_before_it_reads_anything() {
+    let mut chain = network_of(425, "");
+    chain.with_hotkeys("//Bob", 0..17);
+    let costs = [5u16, 6].map(|end| {
+        let claim = Call::ClaimRoot { subnets: (0..end).collect() };
+        crate::calls::count_entries(&chain.state, &chain.block, &account("//Bob"), &claim, u64::MAX)
+    });
+    assert_eq!(costs, [Ok(2), Ok(0)]);
 }
 
 #[test]
@@ -301,9 +315,22 @@ fn the_fixed_cost_of_a_seat_on_root_covers_12_subnets() {
 }
 
 #[test]
-fn a_call_reads_256_dividends_of_all_its_hotkeys_at_no_extra_cost() {
+fn the_fixed_cost_of_a_claim_covers_8_waiting_dividends() {
+    // Of the call's 1,500 units, 1,200 are for trades, and a trade costs 150.
+    let claim = Call::ClaimRoot { subnets: [1].into() };
+    let costs = network("").each([8, 9], |chain, count| {
+        for netuid in 1..=count {
+            chain.change(|state| claims::credit(state, netuid, &account("//val-b"), Alpha::whole(7)));
+        }
+        crate::calls::count_entries(&chain.state, &chain.block, &account("//Ferdie"), &claim, u64::MAX)
+    });
+    assert_eq!(costs, [Ok(0), Ok(150)]);
+}
+
+#[test]
+fn a_call_reads_256_dividends_of_all_its_hotkeys_at_no_extra_cost_under_runtime_425() {
     let hotkeys = ["//val-b", "//val-c"].map(account);
-    let costs = network("").each([256, 257], |chain, count| {
+    let costs = network_of(425, "").each([256, 257], |chain, count| {
         for (netuid, hotkey) in (1..=count).zip(hotkeys.iter().cycle()) {
             chain.change(|state| claims::credit(state, netuid, hotkey, Alpha::whole(7)));
         }

@@ -1,4 +1,4 @@
-//! Everything that is stored about a key follows its swap, and ends with its slot or its subnet.
+//! What is stored about a key: how it follows a swap, and ends with its slot or its subnet.
 
 use super::*;
 use crate::{
@@ -76,22 +76,27 @@ fn tables_with(chain: &Bare, uri: &str) -> BTreeSet<&'static str> {
     found.map(|table| table.name).collect()
 }
 
-#[test]
-fn a_swapped_hotkey_leaves_only_its_lineage() {
-    for runtime in Runtime::ALL {
-        // The coldkey that holds the baskets keeps the old hotkey in its list.
-        let left = if runtime.baskets { "HOTKEY_LINEAGE STAKING" } else { "HOTKEY_LINEAGE" };
-        let mut chain = busy_under(runtime);
-        let before = tables_with(&chain, "//val-b");
-        chain.must("//Ferdie", swap_hotkey("//val-b", "//new"));
+/// Swaps `//val-b`. Returns the tables that still have it, and those that had it but lack the new hotkey.
+fn left_and_lost(mut chain: Bare) -> [String; 2] {
+    let before = tables_with(&chain, "//val-b");
+    chain.must("//Ferdie", swap_hotkey("//val-b", "//new"));
+    [tables_with(&chain, "//val-b"), &before - &tables_with(&chain, "//new")]
+        .map(|tables| Vec::from_iter(tables).join(" "))
+}
 
-        assert_eq!(Vec::from_iter(tables_with(&chain, "//val-b")).join(" "), left, "{}", runtime.number);
-        assert_eq!(
-            Vec::from_iter(&before - &tables_with(&chain, "//new")),
-            ["CANDIDATES"],
-            "{}",
-            runtime.number
-        );
+#[test]
+fn a_hotkey_swap_moves_everything_but_commits_and_commitments() {
+    // As in subtensor, the rate limit of the childkey take is copied, and timelocked commits stay. The coldkey that holds
+    // the baskets keeps the old hotkey in its list.
+    let left = "CHILDKEY_TAKE_SET_AT DROPPED HOTKEY_LINEAGE STAKING TIMELOCKED";
+    let lost = "CANDIDATES COMMITMENTS COMMITMENT_SPACE DROPPED HASH_COMMITS QUEUE REVEALED TIMELOCKED";
+    assert_eq!(left_and_lost(busy()), [left, lost]);
+}
+
+#[test]
+fn under_runtimes_425_and_495_a_swapped_hotkey_leaves_only_its_lineage() {
+    for (runtime, left) in [(425, "HOTKEY_LINEAGE"), (495, "HOTKEY_LINEAGE STAKING")] {
+        assert_eq!(left_and_lost(busy_under(Runtime::up_to(runtime))), [left, "CANDIDATES"], "{runtime}");
     }
 }
 

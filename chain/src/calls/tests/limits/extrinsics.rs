@@ -6,7 +6,7 @@ use crate::{
     drand::Due,
     extrinsic::{Edition, SPEC_VERSION, request::Request, types::Data},
     hooks,
-    testing::{change, extrinsic},
+    testing::{chain_of, change, extrinsic},
 };
 use parity_scale_codec::{Compact, Decode, Encode};
 
@@ -84,8 +84,8 @@ fn the_size_of_an_extrinsic_and_of_what_is_signed_without_a_hash() {
     let with_bytes =
         |count| extrinsic(&chain, "//Bob", SPEC_VERSION, &([30u8, 1], vec![7u8; count]).encode());
 
-    // The signature covers 79 more bytes, and above 256 only their hash.
-    assert_eq!([177, 178].map(|count| with_bytes(count).verify()), [true; 2]);
+    // The signature covers 81 more bytes, and above 256 only their hash.
+    assert_eq!([175, 176].map(|count| with_bytes(count).verify()), [true; 2]);
 
     let errors = [32_768, 32_769].map(|size| crate::extrinsic::era(&vec![0; size]).err());
     assert_eq!(errors, [Some(DecodeError::ExtrinsicFormat), Some(DecodeError::ExtrinsicTooLong(32_768))]);
@@ -114,17 +114,24 @@ fn an_unknown_block_of_birth_is_reported_until_the_extrinsic_expires() {
     assert_eq!(is_unknown, [false, true, true, false]);
 }
 
+/// Whether an extrinsic of this version is recognized as `sudo`, has a request, and keeps an empty field.
+fn has_origins_and_empty_fields(chain: &MemoryChain, version: u32) -> [bool; 3] {
+    let sudo = extrinsic(chain, "//Bob", version, &[12, 0, 30, 1, 0]);
+    let sudo = sudo.extrinsic().expect("an extrinsic");
+    let commitment = extrinsic(chain, "//m1", version, &([18u8, 0], 1u16, vec![0u8]).encode());
+    let empty = Call::SetCommitment { netuid: 1, fields: vec![crate::call::Field::Empty] };
+    [sudo.is_sudo(), sudo.request().is_some(), commitment.body.call == empty]
+}
+
 #[test]
-fn version_6_of_the_metadata_is_the_first_with_origins_and_empty_fields() {
-    let chain = chain();
-    let seen = [5, 6].map(|version| {
-        let sudo = extrinsic(&chain, "//Bob", version, &[12, 0, 30, 1, 0]);
-        let sudo = sudo.extrinsic().expect("an extrinsic");
-        let commitment = extrinsic(&chain, "//m1", version, &([18u8, 0], 1u16, vec![0u8]).encode());
-        let empty = Call::SetCommitment { netuid: 1, fields: vec![crate::call::Field::Empty] };
-        [sudo.is_sudo(), sudo.request().is_some(), commitment.body.call == empty]
-    });
-    assert_eq!(seen, [[false; 3], [true; 3]]);
+fn extrinsics_have_origins_and_empty_fields() {
+    assert_eq!(has_origins_and_empty_fields(&chain(), SPEC_VERSION), [true; 3]);
+}
+
+#[test]
+fn under_runtime_425_version_6_of_the_metadata_is_the_first_with_origins_and_empty_fields() {
+    let chain = chain_of(425);
+    assert_eq!([5, 6].map(|version| has_origins_and_empty_fields(&chain, version)), [[false; 3], [true; 3]]);
 }
 
 #[test]

@@ -44,7 +44,7 @@ fn childkey_takes() {
 
 #[test]
 fn children() {
-    let mut chain = network("pending_childkey_cooldown=30");
+    let chain = network("");
     chain.limit([5, 6], TooManyChildren, |chain, count| set_children(chain, &vec![1; count]));
     chain.limit([1, 2], ProportionOverflow, |chain, part| set_children(chain, &[u64::MAX - 1, part]));
 
@@ -52,7 +52,24 @@ fn children() {
     chain.limit([40_000 * UNIT, 40_000 * UNIT + 1], NotEnoughStakeToSetChildkeys, |chain, least| {
         set_children(chain.given(&format!("stake_threshold={least}")), &[1])
     });
+}
 
+#[test]
+fn a_request_for_children_waits_for_the_cooldown_but_at_most_one_tempo() {
+    for (cooldown, due) in [(3, 4), (30, 6)] {
+        let mut chain = network(&format!("pending_childkey_cooldown={cooldown}"));
+        set_children(&mut chain, &[1]).expect("requested");
+        set_children(&mut chain, &[2]).expect("there is no rate limit");
+        let granted = chain.each([due - 1, due], |chain, now| {
+            chain.change(|state| children::grant_requests(state, 1, now).len())
+        });
+        assert_eq!(granted, [0, 1], "{cooldown}");
+    }
+}
+
+#[test]
+fn the_rate_limit_and_the_cooldown_of_children_under_runtime_495() {
+    let mut chain = network_of(495, "pending_childkey_cooldown=30");
     set_children(&mut chain, &[1]).expect("requested");
     chain.limit([151, 150], TxRateLimitExceeded, |chain, now| set_children(chain.at(now), &[2]));
     let granted = chain
@@ -89,30 +106,44 @@ fn others_give_a_coldkey_root_stake_with_at_most_32_hotkeys() {
     });
 }
 
+const SWAP_LIMITS: &str = "tx_rate_limit=30 hotkey_swap_interval=10";
+
+fn swap_on_subnet_1(chain: &mut Bare, old: &str, new: &str) -> CallResult {
+    chain.call("//Two", &Call::SwapHotkey { hotkey: account(old), new_hotkey: account(new), netuid: Some(1) })
+}
+
+/// Checks that a swap on one subnet needs a balance of `least`, and then makes one in block 100.
+fn check_price_and_swap(chain: &mut Bare, least: u64) {
+    chain.at(100).limit([least, least - 1], NotEnoughBalanceToPaySwapHotKey, |chain, rao| {
+        swap_on_subnet_1(chain.with_balance("//Two", rao), "//m1", "//new")
+    });
+    swap_on_subnet_1(chain, "//m1", "//new").expect("the first swap");
+}
+
+fn swap_again(chain: &mut Bare, now: u64) -> CallResult {
+    swap_on_subnet_1(chain.at(now), "//new", "//newer")
+}
+
 #[test]
 fn the_price_and_the_rate_of_hotkey_swaps() {
-    let swap = |chain: &mut Bare, old: &str, new: &str| {
-        chain.call(
-            "//Two",
-            &Call::SwapHotkey { hotkey: account(old), new_hotkey: account(new), netuid: Some(1) },
-        )
-    };
+    let mut chain = network(SWAP_LIMITS);
+    check_price_and_swap(&mut chain, 1_000_500);
+    chain.limit([111, 110], HotKeySwapOnSubnetIntervalNotPassed, swap_again);
+}
 
-    for (revision, least) in [(Revision::FIRST, 1_000_000), (Revision::LATEST, 1_000_500)] {
-        let mut chain = network_under(revision, "tx_rate_limit=30 hotkey_swap_interval=10");
-        chain.at(100).limit([least, least - 1], NotEnoughBalanceToPaySwapHotKey, |chain, rao| {
-            swap(chain.with_balance("//Two", rao), "//m1", "//new")
-        });
-
-        swap(&mut chain, "//m1", "//new").expect("the first swap");
-        let again = |chain: &mut Bare, now| swap(chain.at(now), "//new", "//newer");
-        chain.limit([131, 130], HotKeySetTxRateLimitExceeded, again);
-        chain.given("tx_rate_limit=0").limit([111, 110], HotKeySwapOnSubnetIntervalNotPassed, again);
+#[test]
+fn hotkey_swaps_also_keep_tx_rate_limit_under_revision_1_and_under_runtime_425() {
+    for (mut chain, least) in
+        [(network_under(Revision::FIRST, SWAP_LIMITS), 1_000_000), (network_of(425, SWAP_LIMITS), 1_000_500)]
+    {
+        check_price_and_swap(&mut chain, least);
+        chain.limit([131, 130], HotKeySetTxRateLimitExceeded, swap_again);
+        chain.given("tx_rate_limit=0").limit([111, 110], HotKeySwapOnSubnetIntervalNotPassed, swap_again);
     }
 }
 
 #[test]
-fn the_delays_of_an_announced_coldkey_swap() {
+fn the_delays_of_an_announced_coldkey_swap_under_runtime_495() {
     let mut chain = network_of(495, "coldkey_swap_delay=30 coldkey_swap_reannounce_delay=10");
     chain.ok("//Bob", announce("//new"));
 
@@ -183,11 +214,12 @@ fn a_full_list_of_requests_takes_only_a_hotkey_with_more_stake() {
     waiting.fill(0..256, add).limit([1, 0], NotEnoughStakeToSetChildkeys, request);
 }
 
-#[test]
-fn a_hotkey_swap_keeps_the_lower_take_with_its_rate_limit() {
+/// Swaps a hotkey with a take of 500 from block 7, for one with a take of 499, 500 or 501 from block 3. Returns the take
+/// and its block after a swap on all subnets, and after one on subnet 1.
+fn takes_after_swaps(chain: &Bare) -> [[(Option<u16>, u64); 2]; 3] {
     let old = account("//m1");
     let new = account("//new");
-    let takes = network("").each([499, 500, 501], |chain, take| {
+    chain.each([499, 500, 501], |chain, take| {
         chain.change(|state| {
             stakes::set_take(state, &old, 500, 7);
             stakes::set_take(state, &new, take, 3);
@@ -196,7 +228,23 @@ fn a_hotkey_swap_keeps_the_lower_take_with_its_rate_limit() {
             chain.at(10_000).ok("//Two", Call::SwapHotkey { hotkey: old, new_hotkey: new, netuid });
             (stakes::take(&chain.state, &new), stakes::take_set_at(&chain.state, &new))
         })
-    });
+    })
+}
+
+#[test]
+fn a_hotkey_swap_keeps_the_lower_take_and_the_later_rate_limit() {
+    let mut chain = network("");
+    let since_7 = |takes: [u16; 2]| takes.map(|take| (Some(take), 7));
+
+    // In a swap on one subnet, the take passes only if somebody besides the owner follows.
+    assert_eq!(takes_after_swaps(&chain), [[499; 2], [500; 2], [500, 501]].map(since_7));
+    chain.with_stake(1, "//m1", "//Eve", UNIT);
+    assert_eq!(takes_after_swaps(&chain), [[499; 2], [500; 2], [500; 2]].map(since_7));
+}
+
+#[test]
+fn a_hotkey_swap_keeps_the_lower_take_with_its_rate_limit_under_runtime_495() {
+    let takes = takes_after_swaps(&network_of(495, ""));
     assert_eq!(takes, [[(Some(499), 3); 2], [(Some(500), 7), (Some(500), 3)], [(Some(500), 7); 2]]);
 }
 
@@ -221,12 +269,48 @@ fn merged_locks_keep_the_hotkey_of_the_new_coldkey_only_if_its_lock_is_larger() 
     assert_eq!(hotkeys, ["//val-b", "//val-c"].map(account));
 }
 
+fn swap_without_stake() -> Call {
+    Call::SwapHotkeyV2 {
+        hotkey: account("//val-b"),
+        new_hotkey: account("//new"),
+        netuid: Some(1),
+        keep_stake: true,
+    }
+}
+
 #[test]
-fn a_swap_without_the_stake_moves_at_most_1000_locks_and_the_links_that_fit_a_block() {
+fn a_swap_without_the_stake_moves_the_links_that_fit_a_block() {
+    let mut chain = network("");
+    chain.change(|state| children::link(state, 1, &account("//m1"), (7, account("//val-b"))));
+
+    // The call costs 20,000, the 8 neurons 3 each, and a parent 10.
+    let parents = chain.each([20_034, 20_033], |chain, cost| {
+        chain.with_limits(|limits| limits.block_cost = cost).ok("//Ferdie", swap_without_stake());
+        children::parents(&chain.state, 1, &account("//new")).len()
+    });
+    assert_eq!(parents, [1, 0]);
+}
+
+#[test]
+fn a_swap_without_the_stake_neither_moves_locks_nor_pays_for_them() {
+    let hotkey = account("//val-b");
+    let mut chain = network("");
+    chain.ok("//Two", Call::LockStake { hotkey, netuid: 1, amount: Alpha::whole(1) });
+
+    let swap = swap_without_stake();
+    let cost = crate::calls::count_entries(&chain.state, &chain.block, &account("//Ferdie"), &swap, u64::MAX);
+    chain.ok("//Ferdie", swap);
+    assert_eq!(Vec::from_iter(locks::lockers(&chain.state, 1, &hotkey)), [account("//Two")]);
+    // The 8 neurons cost 3 each. Only a lock that moves costs a fee (peripherals.md section 3).
+    assert_eq!(cost, Ok(24));
+}
+
+#[test]
+fn a_swap_without_the_stake_moves_at_most_1000_locks_under_runtime_495() {
     let hotkey = account("//val-b");
     let new_hotkey = account("//new");
-    let swap = Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid: Some(1), keep_stake: true };
-    let mut chain = network("");
+    let swap = swap_without_stake();
+    let mut chain = network_of(495, "");
     chain.at(10_000).ok("//Ferdie", Call::LockStake { hotkey, netuid: 1, amount: Alpha::whole(1) });
 
     // The 8 neurons cost 3 each, a lock costs 20, and a parent 10.

@@ -46,6 +46,7 @@ fn a_seat_on_a_full_root() {
     });
 
     let mut chain = network("max_allowed_uids=3@0 immunity_period=70@0");
+    chain.with_stake(ROOT, "//new", "//Eve", 30_000 * UNIT);
     let price = chain.subnet(ROOT).burn.units();
     chain.limit([70, 69], NoNeuronIdAvailable, |chain, now| chain.at(now).call("//Eve", &register));
     chain.at(70).limit([price + 500, price + 499], InsufficientTaoBalance, |chain, rao| {
@@ -109,7 +110,7 @@ fn timelocked_commits() {
     null.limit([32_768, 32_769], CommitPayloadTooLarge, commit);
 
     let chain = network("commit_reveal_enabled=1");
-    chain.limit([5_000, 5_001], CommitTooLong, commit);
+    chain.limit([5_000, 5_001], CommitPayloadTooLarge, commit);
     chain.limit([2_559, 2_560], TooManyUnrevealedCommits, |chain, waiting| {
         chain.change(|state| {
             let epoch = commits::now_epoch(state, 1, 1);
@@ -123,16 +124,15 @@ fn timelocked_commits() {
 
 #[test]
 fn a_batch_has_at_most_one_item_per_subnet() {
-    let chain = network("commit_reveal_enabled=1");
-    // Root counts as a subnet.
-    for counts in [[1, 0], [3, 4]] {
-        chain.limit(counts, InvalidBatchLength, |chain, count| {
-            chain.call(
-                "//val-a",
-                &Call::BatchCommitWeights { netuids: vec![1; count], commit_hashes: vec![Hash::ZERO; count] },
-            )
-        });
-    }
+    let chain = network("commit_reveal_enabled=1 commit_reveal_enabled=1@2");
+    let errors = chain.each([0, 1, 2, 3, 4], |chain, count| {
+        let netuids = [1, 2, 1, 2][..count].to_vec();
+        chain
+            .call("//val-a", &Call::BatchCommitWeights { netuids, commit_hashes: vec![Hash::ZERO; count] })
+            .err()
+    });
+    // Root counts as a subnet, so three items fail only the next check, that no subnet is named twice.
+    assert_eq!(errors, [Some(InvalidBatchLength), None, None, Some(InvalidValue), Some(InvalidBatchLength)]);
 }
 
 #[test]

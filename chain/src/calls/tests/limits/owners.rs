@@ -35,7 +35,7 @@ fn creating_and_starting() {
     });
 
     chain.ok("//Eve", create());
-    chain.limit([37, 36], NeedWaitingMoreBlocksToStarCall, |chain, now| {
+    chain.limit([37, 36], StartCallNotReady, |chain, now| {
         chain.at(now).call("//Eve", &Call::StartCall { netuid: 3 })
     });
 }
@@ -68,8 +68,8 @@ fn alpha_values_and_the_moving_price() {
     let chain = network("liquid_alpha_enabled=1");
     let set =
         |chain: &mut Bare, (low, high)| chain.call("//Alice", &Call::SetAlphaValues { netuid: 1, low, high });
-    chain.limit([(1_638, 1_638), (1_638, 1_637)], AlphaHighTooLow, set);
-    chain.limit([(1_638, 9_000), (1_637, 9_000)], AlphaLowOutOfRange, set);
+    chain.limit([(1_639, 1_639), (1_639, 1_638)], AlphaHighTooLow, set);
+    chain.limit([(1_639, 9_000), (1_638, 9_000)], AlphaLowOutOfRange, set);
     chain.limit([(9_000, 9_000), (9_001, 9_000)], AlphaLowOutOfRange, set);
 
     chain.limit([0, -1], InvalidValue, |chain, price| {

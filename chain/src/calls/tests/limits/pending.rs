@@ -10,7 +10,10 @@ fn seal(payload: &[u8]) -> Vec<u8> {
 
 /// `//val-b`, which has UID 1, has committed weights that open in block 7. The SDK names the hotkey inside them.
 fn with_waiting_weights(named: Option<&str>) -> Bare {
-    let mut chain = network("commit_reveal_enabled=1");
+    add_waiting_weights(network("commit_reveal_enabled=1"), named)
+}
+
+fn add_waiting_weights(mut chain: Bare, named: Option<&str>) -> Bare {
     let hotkey = named.map(|uri| account(uri).0);
     let payload = WeightsPayload { hotkey, uids: vec![7], values: vec![9], version_key: 0 };
     chain.ok("//val-b", commit_timelocked(seal(&payload.encode()), 7));
@@ -36,9 +39,20 @@ fn take_uid_1() -> Call {
 }
 
 #[test]
-fn timelocked_weights_follow_a_hotkey_swap_but_cannot_name_the_old_hotkey() {
-    for (named, result) in [(None, Ok(())), (Some("//val-b"), Err(UnreadableTimelock))] {
+fn timelocked_weights_stay_with_a_swapped_hotkey_and_are_dropped() {
+    // Subtensor's swap does not touch these commits, and the old hotkey has no UID when they open.
+    for named in [None, Some("//val-b")] {
         let mut chain = with_waiting_weights(named);
+        chain.must("//Ferdie", swap_hotkey("//val-b", "//new"));
+        assert_eq!(open(&mut chain), [(account("//val-b"), Err(HotKeyNotRegisteredInSubNet))]);
+        assert!(epochs::weights(&chain.state, 1, 1).is_empty());
+    }
+}
+
+#[test]
+fn under_runtime_495_timelocked_weights_follow_a_hotkey_swap_but_cannot_name_the_old_hotkey() {
+    for (named, result) in [(None, Ok(())), (Some("//val-b"), Err(UnreadableTimelock))] {
+        let mut chain = add_waiting_weights(network_of(495, "commit_reveal_enabled=1"), named);
         chain.must("//Ferdie", swap_hotkey("//val-b", "//new"));
         assert_eq!(open(&mut chain), [(account("//new"), result)]);
         assert_eq!(epochs::weights(&chain.state, 1, 1).is_empty(), result.is_err());
@@ -90,6 +104,8 @@ fn the_next_subnet_with_a_netuid_inherits_no_waiting_work() {
     chain.ok("//Ferdie", Call::SetChildren { hotkey, netuid: 1, children: vec![(7, account("//m1"))] });
 
     chain.must("//Alice", Call::DissolveNetwork { netuid: 1 });
+    // The netuid is free from the next block on.
+    chain.next_block();
     chain.must("//Ferdie", Call::RegisterNetwork { hotkey });
 
     assert_eq!(neurons::uid(&chain.state, 1, &hotkey), Some(0));
@@ -100,13 +116,14 @@ fn the_next_subnet_with_a_netuid_inherits_no_waiting_work() {
 }
 
 #[test]
-fn a_timelocked_commitment_follows_a_swap_and_ends_with_its_slot_except_under_runtime_425() {
+fn a_timelocked_commitment_ends_with_a_swap_or_its_slot_except_under_old_runtimes() {
     let fields = vec![Field::Timelocked { encrypted: seal(b"model"), round: 7 }];
 
     for (runtime, meanwhile, revealed_for) in [
-        (608, swap_hotkey("//val-b", "//new"), Some("//new")),
-        (425, take_uid_1(), Some("//val-b")),
+        (608, swap_hotkey("//val-b", "//new"), None),
         (608, take_uid_1(), None),
+        (495, swap_hotkey("//val-b", "//new"), Some("//new")),
+        (425, take_uid_1(), Some("//val-b")),
     ] {
         let mut chain = network_of(runtime, "");
         chain.ok("//val-b", Call::SetCommitment { netuid: 1, fields: fields.clone() });

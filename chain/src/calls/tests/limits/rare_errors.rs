@@ -24,13 +24,19 @@ fn a_payment_of_nothing() {
     });
     chain.fails("//Eve", Call::RegisterNetwork { hotkey: account("//new") }, InsufficientBalance);
 
-    // The balance covers these amounts, but only what exceeds the existential deposit is paid.
+    // The balance covers this amount, but only what exceeds the existential deposit is paid.
+    chain.limit([510, 500], InsufficientBalance, |chain, rao| {
+        chain.with_balance("//Eve", rao).call("//Eve", &stake_to_val_b(ROOT, 500))
+    });
+}
+
+#[test]
+fn a_registration_that_pays_nothing_under_runtime_425() {
+    let mut chain = network_of(425, "");
     chain.with_subnet(|subnet| subnet.burn = Tao::new(500));
-    for spending in [register_new(), stake_to_val_b(ROOT, 500)] {
-        chain.limit([510, 500], InsufficientBalance, |chain, rao| {
-            chain.with_balance("//Eve", rao).call("//Eve", &spending)
-        });
-    }
+    chain.limit([510, 500], InsufficientBalance, |chain, rao| {
+        chain.with_balance("//Eve", rao).call("//Eve", &register_new())
+    });
 }
 
 #[test]
@@ -70,13 +76,17 @@ fn collateral_that_cannot_be_bought() {
 }
 
 #[test]
-fn a_coldkey_swap_that_cannot_happen() {
-    let mut chain = network("");
+fn an_announcement_of_too_large_a_swap_under_runtime_495() {
+    let chain = network_of(495, "");
     // Ferdie has three stakes, which cost 20 each and must fit half a block.
     chain.limit([120, 119], TooMuchForABlock, |chain, cost| {
         chain.with_limits(|limits| limits.block_cost = cost).call("//Ferdie", &announce("//new"))
     });
+}
 
+#[test]
+fn a_coldkey_swap_that_cannot_happen_under_any_runtime() {
+    let mut chain = network("");
     // The new coldkey has a lock but no hotkeys, which an earlier check would refuse.
     let new_coldkey = account("//new");
     chain.with_stake(1, "//m1", "//new", UNIT).change(|state| {
@@ -151,18 +161,33 @@ fn calls_that_the_subnet_has_turned_off() {
     chain.fails("//val-a", Call::BatchRevealWeights { netuid: 1, reveals: Vec::new() }, CommitRevealDisabled);
 }
 
-#[test]
-fn staking_cannot_take_all_alpha_out_of_a_pool() {
-    // The pool keeps (100 / (100 + tao))^99 of its alpha. Below 10^-18, that part is rounded to zero.
+/// Gives subnet 1 a pool that keeps only (100 / (100 + tao))^99 of its alpha after a purchase.
+fn with_steep_pool(mut chain: Bare) -> Bare {
     let pool = Pool {
         quote_weight: QuoteWeight::MAX,
         initialised: true,
         ..Pool::new(Tao::whole(100), Alpha::whole(4_000))
     };
-    let mut chain = network("");
     chain.with_subnet(|subnet| subnet.pool = pool);
+    chain
+}
 
-    chain.limit([52, 53], InsufficientLiquidity, |chain, tao| {
+#[test]
+fn staking_cannot_take_all_alpha_out_of_a_pool() {
+    // A purchase stops at a price of 10^6, which is 3.96 * 10^9 times the first one. The TAO has then grown by the
+    // 100th root of that factor, to 124.7, and 124.7 / 99 / 10^6 alpha are left (pools.md sections 2 and 6).
+    with_steep_pool(network("")).each([52, 53, 1_000], |chain, tao| {
+        chain.ok("//Bob", stake_to_val_b(1, tao * UNIT));
+        let pool = chain.subnet(1).pool;
+        assert_eq!(pool.tao.units() / (UNIT / 10), 1_247, "{tao}");
+        assert!(pool.alpha.units().abs_diff(1_260) <= 1, "{tao}: {pool:?}");
+    });
+}
+
+#[test]
+fn staking_cannot_take_all_alpha_out_of_a_pool_under_runtime_495() {
+    // Below 10^-18, the part that the pool keeps is rounded to zero.
+    with_steep_pool(network_of(495, "")).limit([52, 53], InsufficientLiquidity, |chain, tao| {
         chain.call("//Bob", &stake_to_val_b(1, tao * UNIT))
     });
 }

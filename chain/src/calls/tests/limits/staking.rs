@@ -1,7 +1,7 @@
 //! Amounts of stake, price limits, locks and claims. Root's price is exactly 1, so it shows the minimums to the RAO.
 
 use super::*;
-use crate::calls::stake::market;
+use crate::{calls::stake::market, ledger::baskets};
 use taonet_subnets::pool::Pool;
 
 pub(super) fn move_stake(
@@ -26,14 +26,21 @@ fn the_smallest_amounts() {
     let least = [2_000_000, 1_999_999];
     chain.limit(least, AmountTooLow, |chain, rao| chain.call("//Ferdie", &stake_to_val_b(ROOT, rao)));
     chain.limit(least, AmountTooLow, |chain, rao| chain.call("//Ferdie", &unstake_from_val_b(ROOT, rao)));
-    chain.limit(least, AmountTooLow, |chain, rao| chain.call("//Ferdie", &move_stake(ROOT, ROOT, rao, 0)));
 
     // Between subnets, subtensor wants more than the minimum.
     chain.limit([2_000_001, 2_000_000], AmountTooLow, |chain, rao| {
         chain.call("//Ferdie", &move_stake(ROOT, 1, rao, 0))
     });
 
-    network("").limit([100_000, 99_999], AmountTooLow, |chain, rao| {
+    // A move within a subnet has a lower minimum.
+    chain.limit([100_000, 99_999], AmountTooLow, |chain, rao| {
+        chain.call("//Ferdie", &move_stake(ROOT, ROOT, rao, 0))
+    });
+}
+
+#[test]
+fn the_smallest_move_within_a_subnet_under_runtime_425() {
+    network_of(425, "").limit([2_000_000, 1_999_999], AmountTooLow, |chain, rao| {
         chain.call("//Ferdie", &move_stake(ROOT, ROOT, rao, 0))
     });
 }
@@ -135,8 +142,8 @@ fn a_nomination_of_exactly_the_minimum_stays() {
 }
 
 #[test]
-fn the_subnets_of_a_claim() {
-    let chain = network("");
+fn the_subnets_of_a_claim_under_runtime_425() {
+    let chain = network_of(425, "");
     for counts in [[1, 0], [5, 6]] {
         chain.limit(counts, InvalidSubnetNumber, |chain, count| {
             chain.call("//Ferdie", &Call::ClaimRoot { subnets: (0..count).collect() })
@@ -178,10 +185,10 @@ fn a_purchase_of_basket_shares() {
 }
 
 #[test]
-fn budgets_count_as_halves_if_they_differ_by_at_most_65535() {
+fn budgets_count_as_halves_if_they_differ_by_at_most_65535_under_runtime_495() {
     use taonet_subnets::yuma::mechanisms::Rounding;
 
-    let chain = network("");
+    let chain = network_of(495, "");
     let roundings = [65_535, 65_536].map(|more| {
         let pending = subnets::Pending {
             server: Alpha::new(UNIT + more),
@@ -194,8 +201,20 @@ fn budgets_count_as_halves_if_they_differ_by_at_most_65535() {
 }
 
 #[test]
-fn the_root_dividend_of_a_hotkey_without_stakers_or_an_owner_is_recycled() {
+fn the_root_dividend_of_a_member_without_stakers_is_recycled() {
     let mut chain = network("");
+    let before = chain.subnet(1).alpha_out.units();
+    chain.change(|state| {
+        registration::append(state, ROOT, &stranger(0), 0);
+        baskets::credit(state, 1, &stranger(0), Alpha::whole(7));
+        baskets::settle(state, &stranger(0))
+    });
+    assert_eq!(chain.subnet(1).alpha_out.units(), before - 7 * UNIT);
+}
+
+#[test]
+fn the_root_dividend_of_a_hotkey_without_stakers_or_an_owner_is_recycled_under_runtime_425() {
+    let mut chain = network_of(425, "");
     let before = chain.subnet(1).alpha_out.units();
     chain.change(|state| claims::credit(state, 1, &stranger(0), Alpha::new(7)));
     assert_eq!(chain.subnet(1).alpha_out.units(), before - 7);

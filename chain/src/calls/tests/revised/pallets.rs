@@ -40,12 +40,13 @@ fn remark() -> impl Encode {
     ([0u8, 0], vec![7u8])
 }
 
-/// What the mempool says to an extrinsic of `//poor`, after these calls of `//Bob`. The order is that of [`results`].
-fn admitted(before: &[Call], sent: impl Encode) -> [Result<(), &'static str>; 3] {
+/// What the mempool says to an extrinsic of `//poor`, after these calls of `//Bob`. The order is that of [`four_results`].
+fn admitted(before: &[Call], sent: impl Encode) -> [Result<(), &'static str>; 4] {
     let networks = [
         (Runtime::up_to(495), Revision::FIRST),
         (Runtime::FIRST, Revision::LATEST),
         (Runtime::up_to(495), Revision::LATEST),
+        (Runtime::LATEST, Revision::LATEST),
     ];
     networks.map(|(runtime, revision)| {
         let genesis = two_subnets().with_runtime(runtime).with_revision(revision);
@@ -118,10 +119,10 @@ fn a_proxy_does_not_hide_a_nested_batch_all() {
 }
 
 #[test]
-fn a_swap_that_is_due_can_be_shielded() {
+fn up_to_runtime_495_an_announced_swap_that_is_due_can_be_shielded() {
     let ciphertext = ([0u8; 16], 1_088u16, [0u8; 1_200]).encode();
     let shield = |net: &mut Bare| request(net, "//Eve", ([30u8, 1], &ciphertext));
-    let shielded = results(|net| {
+    let shielded = results_up_to_495(|net| {
         net.must("//Eve", Call::AnnounceColdkeySwap { new_coldkey_hash: Hash([1; 32]) });
         assert_eq!(shield(net), Err(ColdkeySwapAnnounced));
         let swap =
@@ -140,7 +141,8 @@ fn a_swap_that_is_due_can_be_shielded() {
 fn the_signer_of_an_extrinsic_needs_an_account() {
     let (poor, hotkey, refused) = (account("//poor"), account("//val-a"), Err("CannotPayFee"));
     let sponsor = [grant("//poor", ProxyType::Any), Call::SetRealPaysFee { delegate: poor, pays_fee: true }];
-    assert_eq!(admitted(&sponsor, for_bob(remark())), [Ok(()), refused, refused]);
+    // Today, a delegate whose fee the real account pays needs none.
+    assert_eq!(admitted(&sponsor, for_bob(remark())), [Ok(()), refused, refused, Ok(())]);
     let gift = Call::TransferStake {
         destination_coldkey: poor,
         hotkey,
@@ -150,7 +152,7 @@ fn the_signer_of_an_extrinsic_needs_an_account() {
         min_received: Alpha::ZERO,
     };
     let sell = ([7u8, 3], hotkey, 1u16, Alpha::whole(1).units());
-    assert_eq!(admitted(&[buy("//val-a", 1, 100), gift], sell), [Ok(()), refused, Ok(())]);
+    assert_eq!(admitted(&[buy("//val-a", 1, 100), gift], sell), [Ok(()), refused, Ok(()), Ok(())]);
 }
 
 #[test]
@@ -160,15 +162,15 @@ fn a_fee_leaves_the_existential_deposit() {
     let fee = crate::fees::fee(&params::settings(&chain.state), &body);
     for (left, expected) in [(499, Err("CannotPayFee")), (500, Ok(()))] {
         let fund = Call::Transfer { to: body.signer, amount: fee.saturating_add(Tao::new(left)) };
-        assert_eq!(admitted(&[fund], remark()), [Ok(()), expected, expected], "{left}");
+        assert_eq!(admitted(&[fund], remark()), [Ok(()), expected, expected, expected], "{left}");
     }
 }
 
 #[test]
-fn the_pool_of_495_says_why_a_hotkey_cannot_commit() {
+fn the_mempool_says_why_a_hotkey_cannot_commit() {
     let old = Err("AccountNotAllowedCommit");
     for (netuid, name) in [(1u16, "HotKeyNotRegisteredInSubNet"), (77, "SubnetNotExists")] {
-        assert_eq!(admitted(&[], ([18u8, 0], netuid, Compact(0u32))), [old, Ok(()), Err(name)]);
+        assert_eq!(admitted(&[], ([18u8, 0], netuid, Compact(0u32))), [old, Ok(()), Err(name), Err(name)]);
     }
 }
 

@@ -4,26 +4,40 @@ use super::*;
 use crate::{
     ConsensusMode,
     ledger::{guards, swaps::coldkey_hash},
+    params::changes::Change,
 };
 
 fn announce(net: &mut Bare, old: &str, new: &str) {
     net.must(old, Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&account(new)) });
 }
 
-/// Swaps `//Two`, which has 1,000 alpha with `//val-b`. Returns what the successor then has there, rounded.
+/// Swaps `//Two`, which has 1,000 alpha with `//val-b`, in the way of the network's runtime. Returns what the successor
+/// then has there, rounded.
 fn swap_to(net: &mut Bare, new: &str) -> Result<u64, CallError> {
-    announce(net, "//Two", new);
-    net.block.number += 36_000;
-    net.call("//Two", &Call::SwapColdkeyAnnounced { new_coldkey: account(new) })?;
+    let (old_coldkey, new_coldkey) = (account("//Two"), account(new));
+    if added_params::runtime(&net.state).has_change(Change::ImmediateColdkeySwaps) {
+        // A successor with TAO of its own has to agree.
+        if new_coldkey != old_coldkey && !accounts::balance(&net.state, &new_coldkey).is_zero() {
+            net.must(new, Call::AllowColdkeySwapFrom { source_coldkey: Some(old_coldkey) });
+        }
+        net.call("//Two", &Call::SwapColdkeyNow { new_coldkey })?;
+    } else {
+        announce(net, "//Two", new);
+        net.block.number += 36_000;
+        net.call("//Two", &Call::SwapColdkeyAnnounced { new_coldkey })?;
+    }
     assert_eq!(violations(&net.state), []);
-    Ok((stakes::stake(&net.state, 1, &account("//val-b"), &account(new)).units() + 10) / 1_000_000_000)
+    Ok((stakes::stake(&net.state, 1, &account("//val-b"), &new_coldkey).units() + 10) / 1_000_000_000)
 }
 
 #[test]
 fn a_coldkey_merges_into_a_used_one() {
     let used = Err(ColdKeyAlreadyAssociated);
     assert_eq!(results(|net| swap_to(net, "//Ferdie")), [used, used, Ok(6_000)]);
-    assert_eq!(results(|net| swap_to(net, "//Two")), [used, used, Ok(1_000)]);
+    assert_eq!(
+        four_results(|net| swap_to(net, "//Two")),
+        [used, used, Ok(1_000), Err(NewColdKeyIsSameWithOld)]
+    );
     assert_eq!(results(|net| swap_to(net, "//m2")), [Err(NewColdKeyIsHotkey); 3]);
     let found = results(|net| {
         net.must("//Ferdie", lock("//val-b", 1, 10));
@@ -65,8 +79,8 @@ fn locks_move_to_an_unused_coldkey_without_its_consent() {
 }
 
 #[test]
-fn a_coldkey_with_an_announced_swap_receives_stake() {
-    let found = results(|net| {
+fn under_runtime_495_a_coldkey_with_an_announced_swap_receives_stake() {
+    let found = results_up_to_495(|net| {
         announce(net, "//Eve", "//new");
         net.verdict("//Two", &give("//val-b", "//val-b", 1))
     });
@@ -74,8 +88,8 @@ fn a_coldkey_with_an_announced_swap_receives_stake() {
 }
 
 #[test]
-fn an_early_withdrawal_has_its_own_error() {
-    let found = results(|net| {
+fn under_runtime_495_an_early_withdrawal_of_an_announcement_has_its_own_error() {
+    let found = results_up_to_495(|net| {
         announce(net, "//Eve", "//new");
         net.verdict("//Eve", &Call::ClearColdkeySwapAnnouncement)
     });
@@ -108,7 +122,7 @@ fn the_waits_between_swaps_of_hotkeys() {
 }
 
 #[test]
-fn a_coldkey_swap_starts_the_wait_for_a_swap_of_hotkeys() {
+fn only_under_runtime_425_a_coldkey_swap_starts_the_wait_for_a_swap_of_hotkeys() {
     let found = results(|net| {
         swap_to(net, "//new").expect("it is unused");
         net.verdict(
@@ -121,7 +135,15 @@ fn a_coldkey_swap_starts_the_wait_for_a_swap_of_hotkeys() {
 
 #[test]
 fn the_price_of_a_swap_must_leave_the_existential_deposit() {
-    let found = results(|net| {
+    let swap = Call::SwapColdkeyNow { new_coldkey: account("//new") };
+    limits::network("").limit([100_000_500, 100_000_499], NotEnoughBalanceToPaySwapColdKey, |net, rao| {
+        net.with_balance("//poor", rao).call("//poor", &swap)
+    });
+}
+
+#[test]
+fn up_to_runtime_495_the_price_of_an_announcement_must_leave_the_existential_deposit() {
+    let found = results_up_to_495(|net| {
         net.must("//Alice", Call::Transfer { to: account("//poor"), amount: Tao::new(100_000_499) });
         net.verdict("//poor", &Call::AnnounceColdkeySwap { new_coldkey_hash: Hash::ZERO })
     });
@@ -129,8 +151,8 @@ fn the_price_of_a_swap_must_leave_the_existential_deposit() {
 }
 
 #[test]
-fn a_successor_can_have_announced_a_swap_of_its_own() {
-    let found = results(|net| {
+fn under_runtime_495_a_successor_can_have_announced_a_swap_of_its_own() {
+    let found = results_up_to_495(|net| {
         net.must("//Alice", pay("//new", Tao::whole(1).units()));
         announce(net, "//new", "//newer");
         swap_to(net, "//new")

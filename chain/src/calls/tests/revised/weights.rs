@@ -59,14 +59,20 @@ fn every_call_first_needs_the_stake_except_from_the_owner_hotkey() {
 }
 
 #[test]
-fn a_stranger_first_hears_about_its_stake() {
-    let found = results(|net| {
+fn a_stranger_first_hears_about_its_stake_only_under_runtimes_425_and_495() {
+    let found = four_results(|net| {
         net.set_threshold(1);
         net.verdict("//nobody", &open())
     });
     assert_eq!(
         found,
-        [HotKeyNotRegisteredInSubNet, NotEnoughStakeToSetWeights, NotEnoughStakeToSetWeights].map(Err)
+        [
+            HotKeyNotRegisteredInSubNet,
+            NotEnoughStakeToSetWeights,
+            NotEnoughStakeToSetWeights,
+            HotKeyNotRegisteredInSubNet
+        ]
+        .map(Err)
     );
 }
 
@@ -128,20 +134,37 @@ fn a_batch_of_reveals_needs_commits_that_are_due() {
 }
 
 #[test]
-fn the_rate_limit_and_the_registration_come_before_the_checks_of_the_call() {
+fn only_runtimes_425_and_495_check_the_rate_limit_before_the_lists_and_commit_reveal() {
     let unequal = Call::SetWeights { netuid: 1, uids: vec![3], values: vec![], version_key: 0 };
     let table = [
-        ("//val-b", unequal.clone(), [WeightVecNotEqualSize, SettingWeightsTooFast, SettingWeightsTooFast]),
-        ("//nobody", unequal, [WeightVecNotEqualSize, WeightVecNotEqualSize, HotKeyNotRegisteredInSubNet]),
-        ("//val-b", commit(), [CommitRevealDisabled, CommittingWeightsTooFast, CommittingWeightsTooFast]),
+        (
+            "//val-b",
+            unequal.clone(),
+            [WeightVecNotEqualSize, SettingWeightsTooFast, SettingWeightsTooFast, WeightVecNotEqualSize],
+        ),
+        (
+            "//nobody",
+            unequal,
+            [
+                WeightVecNotEqualSize,
+                WeightVecNotEqualSize,
+                HotKeyNotRegisteredInSubNet,
+                WeightVecNotEqualSize,
+            ],
+        ),
+        (
+            "//val-b",
+            commit(),
+            [CommitRevealDisabled, CommittingWeightsTooFast, CommittingWeightsTooFast, CommitRevealDisabled],
+        ),
         (
             "//val-b",
             timelocked(vec![1], 9),
-            [CommitRevealDisabled, CommitRevealDisabled, CommittingWeightsTooFast],
+            [CommitRevealDisabled, CommitRevealDisabled, CommittingWeightsTooFast, CommitRevealDisabled],
         ),
     ];
     for (signer, call, errors) in table {
-        let found = results(|net| {
+        let found = four_results(|net| {
             net.must("//val-b", open());
             net.change(|state| with_params(state, |subnet| subnet.weights_set_rate_limit = 100));
             net.verdict(signer, &call)
@@ -160,7 +183,8 @@ fn a_batch_is_checked_as_a_whole() {
     assert_eq!(found, [OK, Err(NotEnoughStakeToSetWeights), Err(NotEnoughStakeToSetWeights)]);
     let unequal = Call::BatchCommitWeights { netuids: vec![1], commit_hashes: Vec::new() };
     assert_eq!(results(|net| net.verdict("//val-b", &unequal)), [Err(InputLengthsUnequal); 3]);
-    assert_eq!(results(|net| net.verdict("//val-b", &batch(&[1; 3]))), [OK; 3]);
+    // Today, a batch names no subnet twice.
+    assert_eq!(four_results(|net| net.verdict("//val-b", &batch(&[1; 3]))), [OK, OK, OK, Err(InvalidValue)]);
     assert_eq!(results(|net| net.verdict("//val-b", &batch(&[1; 4]))), [OK, OK, Err(InvalidBatchLength)]);
     let found = results(|net| {
         hide(net);
@@ -228,17 +252,17 @@ fn proxies_for_weights_send_no_batch() {
 }
 
 #[test]
-fn the_bounds_of_liquid_alpha_start_higher_under_495() {
+fn the_bounds_of_liquid_alpha_start_at_1639() {
     let set = |param, value| Call::SetParam { netuid: Some(1), param, value };
     for (least, low, high) in [(1_638, Err(AlphaLowOutOfRange), Err(AlphaHighTooLow)), (1_639, OK, OK)] {
         let both = |low, high| Call::SetAlphaValues { netuid: 1, low, high };
         let calls = [set(ParamId::alpha_low, least.into()), both(least, 60_000), both(least, least)];
-        for (call, under_495) in calls.iter().zip([low, low, high]) {
+        for (call, right) in calls.iter().zip([low, low, high]) {
             let found = results(|net| {
                 net.must("//Alice", set(ParamId::liquid_alpha_enabled, 1));
                 net.verdict("//Alice", call)
             });
-            assert_eq!(found, [OK, OK, under_495], "{call:?}");
+            assert_eq!(found, [OK, OK, right], "{call:?}");
         }
     }
 }
