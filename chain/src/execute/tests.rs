@@ -304,7 +304,7 @@ fn only_the_sudo_account_replaces_the_authorities_and_only_by_a_real_list() {
 }
 
 #[test]
-fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
+fn the_issuance_is_the_sum_of_all_balances_and_the_burned_tao_when_accounts_are_reaped() {
     let mut chain = chain();
     let fee = |call: Call| fees::fee(&settings(&chain.state), &body(&chain, "//Bob", call));
     let all =
@@ -312,19 +312,21 @@ fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
     let transaction = signed(&chain, "//Bob", pay("//new", all));
     // Skip a block, so that //Bob is not the proposer and does not get his own fee back.
     chain.produce(Vec::new());
-    let before = issuance::issuance(&chain.state).total;
+    let (before, burned_before) =
+        (issuance::issuance(&chain.state).total, issuance::removed(&chain.state).burned);
     let (_, outcome) = chain.produce(vec![transaction]);
     assert_eq!(outcome.receipts[0].result, Ok(()));
     assert_eq!(balance(&chain, "//Bob"), Tao::ZERO);
     assert_eq!(balance(&chain, "//new"), all);
     let after = issuance::issuance(&chain.state).total;
-    // The block emitted one TAO. The issuance grew by slightly less, because of rounding and because Bob's remaining
-    // 499 RAO were destroyed.
-    let gone = before.saturating_add(Tao::whole(1)).saturating_sub(after).units();
+    assert_eq!(after, before.saturating_add(Tao::whole(1)), "burned TAO still counts as issued");
+    // Bob's remaining 499 RAO were burned, and what rounding left of the block's emission.
+    let burned = issuance::removed(&chain.state).burned;
+    let gone = burned.saturating_sub(burned_before).units();
     assert!((499..510).contains(&gone), "{gone}");
     let sum =
         accounts::balances(&chain.state).iter().fold(Tao::ZERO, |sum, (_, held)| sum.saturating_add(*held));
-    assert_eq!(sum, after);
+    assert_eq!(sum.saturating_add(burned), after);
 }
 
 #[test]

@@ -272,11 +272,7 @@ mod tests {
         BURN_ACCOUNT, EXISTENTIAL_DEPOSIT, balance, deposit, is_subnet_account, spendable, subnet_account,
         transfer, withdraw,
     };
-    use crate::{
-        AccountId, CallError,
-        ledger::issuance,
-        state::{MemoryState, Overlay},
-    };
+    use crate::{AccountId, CallError, ledger::issuance, state::Overlay, testing::dev_state};
     use std::collections::BTreeSet;
     use taonet_subnets::amount::Tao;
 
@@ -296,7 +292,7 @@ mod tests {
 
     #[test]
     fn payments_near_the_existential_deposit() {
-        let base = MemoryState::default();
+        let base = dev_state();
         let mut state = Overlay::new(&base);
         issuance::mint(&mut state, Tao::new(2_000));
         deposit(&mut state, &A, Tao::new(2_000)).expect("the amount is above the existential deposit");
@@ -309,16 +305,22 @@ mod tests {
         transfer(&mut state, &A, &B, EXISTENTIAL_DEPOSIT).expect("the payment creates B");
         transfer(&mut state, &A, &B, Tao::new(1_001)).expect("A can pay, although it is then removed");
         assert_eq!((balance(&state, &A), balance(&state, &B)), (Tao::ZERO, Tao::new(1_501)));
-        assert_eq!(issuance::issuance(&state).total, Tao::new(1_501));
+        assert_eq!(
+            issuance::in_accounts(&state),
+            issuance::in_accounts(&base).saturating_add(Tao::new(1_501))
+        );
     }
 
     #[test]
     fn minting_stops_at_the_cap() {
-        let base = MemoryState::default();
+        let base = dev_state();
         let mut state = Overlay::new(&base);
-        assert_eq!(issuance::mint(&mut state, Tao::MAX), Tao::whole(21_000_000));
+        let left = Tao::whole(21_000_000).saturating_sub(issuance::issuance(&state).total);
+        assert_eq!(issuance::mint(&mut state, Tao::MAX), left);
         assert_eq!(issuance::mint(&mut state, Tao::new(1)), Tao::ZERO);
         issuance::destroy(&mut state, Tao::new(5));
+        assert_eq!(issuance::mint(&mut state, Tao::new(1)), Tao::ZERO, "burned TAO makes no room");
+        issuance::unmint(&mut state, Tao::new(5));
         assert_eq!(issuance::mint(&mut state, Tao::new(7)), Tao::new(5));
     }
 }

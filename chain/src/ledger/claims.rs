@@ -356,6 +356,7 @@ pub(crate) fn sweep(state: &mut Overlay<'_>) {
 /// The key prefix of the table `ROOT_RATES`.
 pub(crate) const ROOT_RATES_PREFIX: u8 = ROOT_RATES.prefix();
 
+/// Tests of the claims of runtime 425, which an empty state has.
 #[cfg(test)]
 mod tests {
     use super::*;

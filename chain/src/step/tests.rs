@@ -13,7 +13,7 @@ use crate::{
         DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, GenesisNeuron, GenesisSubnet, ParamText,
     },
     ledger::{
-        accounts, children, claims, epochs, params,
+        accounts, baskets, children, claims, epochs, params,
         registration::burn_rule,
         stakes,
         subnets::{self, ROOT, Subnet, SubnetState},
@@ -23,7 +23,7 @@ use crate::{
     query,
     state::{MemoryState, Overlay, StateRead},
     step::step,
-    testing::{account, any_revision, block, call, chain, dev_genesis, dev_state, signed},
+    testing::{account, any_revision, block, call, chain, chain_of, dev_genesis, dev_state, signed},
     violations,
 };
 use proptest::prelude::*;
@@ -112,7 +112,7 @@ fn a_quiet_block_touches_the_same_entries_however_many_neurons_there_are() {
 }
 
 #[test]
-fn a_quiet_block_changes_every_entry_that_it_writes_except_two() {
+fn a_quiet_block_changes_every_entry_that_it_writes_except_roots() {
     let base = chain().state;
     let stepped = || {
         let mut state = Overlay::new(&base);
@@ -125,8 +125,6 @@ fn a_quiet_block_changes_every_entry_that_it_writes_except_two() {
     subnets::put_state(&mut root, ROOT, &SubnetState::default());
     let root = root.into_writes();
     unchanged.retain(|key, _| !changes.contains_key(key) && !root.contains_key(key));
-    // The scan for claimants removes its cursor (table 86), although the cursor is absent.
-    unchanged.remove(&[86u8][..]);
     assert!(!changes.is_empty() && unchanged.is_empty(), "{unchanged:?}");
 }
 
@@ -150,16 +148,26 @@ fn everybody_is_paid() {
     assert!(stake(&chain, trusted, nominator) > Alpha::whole(nominated));
     // The owner's cut is 18 % of about 40 alpha.
     assert!(stake(&chain, "//val-a", "//Alice") > owner_before.saturating_add(Alpha::whole(7)));
+    for (hotkey, coldkey, ..) in DEV_VALIDATORS {
+        let worth = baskets::worth(&chain.state, &account(hotkey), &account(coldkey));
+        assert!(worth > Tao::ZERO, "root dividends of {hotkey}");
+    }
+}
+
+#[test]
+fn under_425_root_dividends_are_claimed_automatically_and_join_the_root_stake() {
+    let mut chain = chain_of(425);
+    chain.produce((0..3).map(|validator| weights(&chain, validator)).collect());
+    (2..=40).for_each(|_| drop(chain.produce(Vec::new())));
     for (hotkey, coldkey, _, root_stake) in DEV_VALIDATORS {
-        // Root dividends are claimed automatically and join the root stake.
         let staked = stakes::stake(&chain.state, ROOT, &account(hotkey), &account(coldkey));
         assert!(staked > Alpha::whole(root_stake), "root dividends of {hotkey}");
     }
 }
 
 #[test]
-fn every_neuron_of_an_epoch_gets_a_rate_of_root_dividends_even_at_zero() {
-    let mut chain = chain();
+fn under_425_every_neuron_of_an_epoch_gets_a_rate_of_root_dividends_even_at_zero() {
+    let mut chain = chain_of(425);
     for _ in 1..=20 {
         chain.produce(Vec::new());
     }
@@ -203,9 +211,10 @@ fn an_empty_block_writes_at_most_two_keys_per_subnet() {
     let mut chain = chain();
     chain.produce(Vec::new());
     let (_, outcome) = chain.produce(Vec::new());
-    // Two keys each for root and the dev subnet, plus one key for the TAO issuance.
+    // Root writes its state, and the dev subnet its state and its balance. The network writes the issuance, the burned
+    // TAO, the parent's hash and the block's number.
     assert!(
-        outcome.changes.len() <= 2 * 2 + 1,
+        outcome.changes.len() <= 1 + 2 + 4,
         "{:?}",
         outcome.changes.keys().map(|key| key[0]).collect::<BTreeSet<_>>()
     );
@@ -352,10 +361,9 @@ fn children_are_set_by_the_first_epoch_slot_after_their_cool_down() {
     assert_eq!(children::stake_weight(&chain.state, DEV_NETUID, &parent), 0);
 }
 
-/// A dev network with two subnets. Subnet 1 has three times the moving price of subnet 2, and withholds half of its
-/// miners' incentive.
-fn two_subnets() -> MemoryState {
-    let mut base = dev_state();
+/// Adds a second subnet to a dev network. Subnet 1 has three times the moving price of subnet 2, and withholds half of
+/// its miners' incentive.
+fn two_subnets(mut base: MemoryState) -> MemoryState {
     let mut state = Overlay::new(&base);
     let values = params::subnet(&state, 1);
     let owner = Subnet { owner: Some(account("//Alice")), ..Subnet::default() };
@@ -394,25 +402,33 @@ fn thousandths(state: &Overlay<'_>) -> [u64; 2] {
 }
 
 #[test]
-fn each_rule_of_sharing() {
+fn each_rule_of_sharing_with_the_gate_and_under_425_without() {
     // The prices are in the ratio 3:1, and the flows 1:4. Under `price_and_miners`, the price of subnet 1 is halved,
-    // because the subnet withholds half of its miners' incentive.
-    let table = [("price", [750, 250]), ("price_and_miners", [600, 400]), ("flow", [200, 800])];
-    let base = two_subnets();
-    for (rule, expected) in table {
-        let mut state = Overlay::new(&base);
-        choose(&mut state, "share_rule", rule);
-        subnets::update(&mut state, 1, |subnet| subnet.user_flow = 1_000_000_000_000);
-        subnets::update(&mut state, 2, |subnet| subnet.user_flow = 4_000_000_000_000);
-        step(&mut state, &block(2));
-        assert_eq!(thousandths(&state), expected, "{rule}");
-        assert_eq!(violations(&state), []);
+    // because the subnet withholds half of its miners' incentive. The gate's bar is the smaller share, so a share `s`
+    // counts as `s / (1 + (bar / s)^3)` (emission.md section 4.2).
+    let table = [
+        ("price", [750, 250], [853, 147]),
+        ("price_and_miners", [600, 400], [698, 302]),
+        ("flow", [200, 800], [113, 887]),
+    ];
+    let bases = [chain_of(425).state, dev_state()].map(two_subnets);
+    for (rule, plain, gated) in table {
+        let found = bases.each_ref().map(|base| {
+            let mut state = Overlay::new(base);
+            choose(&mut state, "share_rule", rule);
+            subnets::update(&mut state, 1, |subnet| subnet.user_flow = 1_000_000_000_000);
+            subnets::update(&mut state, 2, |subnet| subnet.user_flow = 4_000_000_000_000);
+            step(&mut state, &block(2));
+            assert_eq!(violations(&state), []);
+            thousandths(&state)
+        });
+        assert_eq!(found, [plain, gated], "{rule}");
     }
 }
 
 #[test]
 fn flows_are_averaged_and_cleared_only_where_they_decide() {
-    let base = two_subnets();
+    let base = two_subnets(dev_state());
     for (rule, is_cleared) in [("price_and_miners", false), ("price", false), ("flow", true)] {
         let mut state = Overlay::new(&base);
         choose(&mut state, "share_rule", rule);
@@ -428,7 +444,7 @@ fn flows_are_averaged_and_cleared_only_where_they_decide() {
 
 #[test]
 fn a_flow_fades_with_the_smoothing() {
-    let base = two_subnets();
+    let base = two_subnets(dev_state());
     let mut state = Overlay::new(&base);
     choose(&mut state, "share_rule", "flow");
     // A smoothing of 2^62 gives each block's flow a weight of one half in the average.
@@ -446,13 +462,13 @@ fn a_flow_fades_with_the_smoothing() {
 
 #[test]
 fn each_rule_of_injecting() {
-    let base = two_subnets();
-    // Subnet 1 gets 0.6 TAO and has a price of 1.25. Subnet 2 gets 0.4 TAO and has a price of 0.5.
+    let base = two_subnets(dev_state());
+    // After the gate, subnet 1 gets 81/95 TAO and has a price of 1.25. Subnet 2 gets 14/95 TAO and has a price of 0.5.
     let table = [
         // Each tuple is `(tao_in, alpha_in, excess)` in thousandths. Both subnets need less than one alpha to match
         // their TAO, so all TAO is injected and there is no excess.
-        ("block_emission", [(600, 480, 0), (400, 800, 0)]),
-        ("alpha_emission", [(600, 480, 0), (400, 800, 0)]),
+        ("block_emission", [(853, 682, 0), (147, 295, 0)]),
+        ("alpha_emission", [(853, 682, 0), (147, 295, 0)]),
     ];
     for (rule, expected) in table {
         let mut state = Overlay::new(&base);
@@ -471,11 +487,11 @@ fn each_rule_of_injecting() {
 /// the later rules keep it for the protocol.
 #[test]
 fn bought_alpha_left_circulation_under_the_first_rule() {
-    let base = two_subnets();
+    let base = two_subnets(dev_state());
     for (rule, keeps) in [("block_emission", false), ("alpha_emission", true), ("root_proportion", true)] {
         let mut state = Overlay::new(&base);
         choose(&mut state, "injection_rule", rule);
-        // Lower the price to 0.05. Matching 0.4 TAO would then take eight alpha, which is above the injection limit.
+        // Lower the price to 0.05. Matching 0.15 TAO would then take three alpha, which is above the injection limit.
         subnets::update(&mut state, 2, |subnet| subnet.pool.tao = Tao::whole(400));
         let before = subnet(&state, 2);
         step(&mut state, &block(2));
@@ -502,7 +518,7 @@ fn genesis_names_the_rules() -> Result<(), GenesisError> {
 }
 
 #[test]
-fn automatic_claims_read_a_bounded_number_of_dividends() {
+fn under_425_automatic_claims_read_a_bounded_number_of_dividends() {
     let mut base = MemoryState::default();
     let mut state = Overlay::new(&base);
     // Seven coldkeys stake to fifty validators, each of which earns on a hundred subnets.

@@ -4,7 +4,8 @@ use super::*;
 use crate::{
     calls::continue_dissolution,
     genesis::GenesisStake,
-    ledger::{params::OWNER_HOTKEY, tables},
+    ledger::{baskets, params::OWNER_HOTKEY, tables},
+    testing::chain_of,
 };
 use taonet_subnets::fixed::{I96F32, U96F32};
 
@@ -62,7 +63,7 @@ fn holders_share_the_pot_by_their_alpha() {
 }
 
 #[test]
-fn the_protocol_keeps_its_part_of_a_younger_subnet_and_it_is_recycled() {
+fn the_protocol_keeps_its_part_of_a_younger_subnet_and_it_is_burned() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     call(&mut state, 10, "//Eve", &create("//new")).expect("works");
@@ -79,13 +80,13 @@ fn the_protocol_keeps_its_part_of_a_younger_subnet_and_it_is_recycled() {
     let fair = u128::from(subnet.pool.tao.units()) * u128::from(held.units()) / claims;
     let got = accounts::balance(&state, &account("//Eve")).saturating_sub(balance);
     assert!((fair..=fair + 1).contains(&u128::from(got.units())));
-    let recycled = account_of_2.saturating_sub(got).saturating_sub(accounts::EXISTENTIAL_DEPOSIT);
-    assert_eq!(issuance::issuance(&state).total, issued.saturating_sub(recycled));
+    let burned = account_of_2.saturating_sub(got).saturating_sub(accounts::EXISTENTIAL_DEPOSIT);
+    assert_eq!((issuance::issuance(&state).total, issuance::removed(&state).burned), (issued, burned));
     assert_eq!(violations(&state), []);
 }
 
 #[test]
-fn a_payment_too_small_for_a_new_account_stays_and_is_recycled() {
+fn a_payment_too_small_for_a_new_account_stays_and_is_burned() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     stakes::increase(&mut state, 1, &account("//m1"), &account("//nobody"), Alpha::new(1));
@@ -101,49 +102,76 @@ fn a_payment_too_small_for_a_new_account_stays_and_is_recycled() {
 fn a_dissolved_subnet_leaves_only_the_inheritance() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
-    epochs::set_weights(&mut state, 1, 2, &vec![(1, 9)]);
-    claims::credit(&mut state, 1, &account("//val-a"), Alpha::new(1_000));
-    params::set_owner_clock(&mut state, 1, ParamId(2), 3);
-    let identity = Call::SetSubnetIdentity { netuid: 1, identity: Box::default() };
-    call(&mut state, 4, "//Alice", &identity).expect("works");
-    assert!(!claims::rates(&state, &account("//val-a")).is_empty());
+    dissolve_in_use(&mut state, |state| !baskets::waiting(state, &account("//val-a")).is_empty());
+    // The clocks are the owner's rate limit and the block of the dissolution.
+    assert_eq!(entries_of_subnet_1(&state), [("CREATIONS", 1), ("OWNER_CLOCKS", 2), ("REMAINS", 1)].into());
+}
 
-    let events = call(&mut state, 5, "//Alice", &DISSOLVE).expect("works");
+#[test]
+fn under_425_a_dissolved_subnet_leaves_no_rate_of_dividends_and_no_rate_limit() {
+    let base = chain_of(425).state;
+    let mut state = Overlay::new(&base);
+    dissolve_in_use(&mut state, |state| !claims::rates(state, &account("//val-a")).is_empty());
+    assert_eq!(entries_of_subnet_1(&state), [("CREATIONS", 1), ("REMAINS", 1)].into());
+}
+
+/// Gives subnet 1 weights, a root dividend of //val-a, a rate limit and an identity, and then dissolves it.
+fn dissolve_in_use(state: &mut Overlay<'_>, has_dividend: fn(&dyn StateRead) -> bool) {
+    epochs::set_weights(state, 1, 2, &vec![(1, 9)]);
+    claims::credit(state, 1, &account("//val-a"), Alpha::new(1_000));
+    params::set_owner_clock(state, 1, ParamId::rho, 3);
+    let identity = Call::SetSubnetIdentity { netuid: 1, identity: Box::default() };
+    call(state, 4, "//Alice", &identity).expect("works");
+    assert!(has_dividend(state));
+
+    let events = call(state, 5, "//Alice", &DISSOLVE).expect("works");
     assert_eq!(events, [Event::SubnetIdentityRemoved { netuid: 1 }, Event::NetworkRemoved { netuid: 1 }]);
-    assert!(claims::rates(&state, &account("//val-a")).is_empty());
-    assert_eq!(identities::subnet_identity(&state, 1), None);
-    assert!(neurons::registrations(&state, &account("//m1")).is_empty());
-    // No table has an entry for the subnet, except the two tables that outlive a subnet.
-    let kept = [prefix("CREATIONS"), prefix("REMAINS")];
-    for table in tables() {
-        let left = state.scan(&[table.prefix]).filter(|(key, _)| (table.subnet)(key) == Some(1)).count();
-        assert_eq!(left, usize::from(kept.contains(&table.prefix)), "{}", table.name);
-    }
+    assert!(!has_dividend(state));
+    assert_eq!(identities::subnet_identity(state, 1), None);
+    assert!(neurons::registrations(state, &account("//m1")).is_empty());
+}
+
+/// The tables that have entries for subnet 1, and how many.
+fn entries_of_subnet_1(state: &dyn StateRead) -> BTreeMap<&'static str, usize> {
+    let counts = tables().map(|table| {
+        (table.name, state.scan(&[table.prefix]).filter(|(key, _)| (table.subnet)(key) == Some(1)).count())
+    });
+    counts.filter(|(_, count)| *count > 0).collect()
 }
 
 #[test]
 fn an_owner_from_before_open_registration_gets_its_lock_back() {
-    // `opened` is the block in which registration opened, and `emitted` is the emission of the last epoch. `lost` is an
-    // amount of alpha, whose worth in TAO is deducted from the refund. If `lost` is `None`, there is no refund.
-    for (opened, emitted, lost) in
-        [(0, 0, None), (5, 0, None), (6, 0, Some(0)), (6, 65_535_000, Some(11_796_000))]
-    {
-        let base = dev_state();
+    let base = dev_state();
+    for (opened, is_refunded) in [(0, false), (5, false), (6, true)] {
         let mut state = Overlay::new(&base);
         call(&mut state, 5, "//Eve", &create("//new-2")).expect("works");
-        let subnet = subnets::subnet(&state, 2).expect("the subnet exists");
         with_network(&mut state, |network| network.network_registration_start_block = opened);
-        epochs::set_emission(&mut state, 2, &vec![emitted, 0]);
-        let price: U96F32 = subnets::state_of(&state, 2).expect("the subnet exists").pool.price().convert();
-        let worth = |alpha: u64| Tao::new(U96F32::from_int(alpha).mul(price).to_u64());
-        let expected = lost.map_or(Tao::ZERO, |alpha| subnet.locked.saturating_sub(worth(alpha)));
-        let held = accounts::spendable(&state, &accounts::subnet_account(2));
+        let locked = subnets::subnet(&state, 2).expect("the subnet exists").locked;
         let before = accounts::balance(&state, &account("//Eve"));
         call(&mut state, 6, "//Alice", &Call::DissolveNetwork { netuid: 2 }).expect("works");
         let got = accounts::balance(&state, &account("//Eve")).saturating_sub(before);
-        assert_eq!(got, expected.min(held), "registration opened in block {opened}");
+        // The subnet's account keeps the existential deposit.
+        let expected =
+            if is_refunded { locked.saturating_sub(accounts::EXISTENTIAL_DEPOSIT) } else { Tao::ZERO };
+        assert_eq!(got, expected, "registration opened in block {opened}");
         assert_eq!(violations(&state), []);
     }
+}
+
+#[test]
+fn under_425_a_refund_deducts_the_owners_cut_of_the_last_epoch() {
+    let base = chain_of(425).state;
+    let mut state = Overlay::new(&base);
+    call(&mut state, 5, "//Eve", &create("//new-2")).expect("works");
+    with_network(&mut state, |network| network.network_registration_start_block = 6);
+    epochs::set_emission(&mut state, 2, &vec![65_535_000, 0]);
+    let locked = subnets::subnet(&state, 2).expect("the subnet exists").locked;
+    let before = accounts::balance(&state, &account("//Eve"));
+    call(&mut state, 6, "//Alice", &Call::DissolveNetwork { netuid: 2 }).expect("works");
+    let got = accounts::balance(&state, &account("//Eve")).saturating_sub(before);
+    // The cut is 11,796,000 units of alpha, at a price of 1.25.
+    assert_eq!(got, locked.saturating_sub(Tao::new(14_745_000)));
+    assert_eq!(violations(&state), []);
 }
 
 #[test]
@@ -180,13 +208,13 @@ fn a_subnet_inherits_from_the_previous_one_with_its_netuid() {
     with_params(&mut state, |params| {
         (params.recycle_withheld, params.owner_cut_enabled) = (true, false);
         (params.min_non_immune_uids, params.kappa) = (3, 5);
+        params.root_claim_threshold = 9;
     });
     subnets::update(&mut state, 1, |subnet| subnet.root_proportion = U96F32::from_bits(77));
     call(&mut state, 5, "//Alice", &DISSOLVE).expect("works");
     call(&mut state, 6, "//Eve", &create("//new")).expect("works");
     let mut expected = params::new_subnet(&state);
-    (expected.recycle_withheld, expected.owner_cut_enabled) = (true, false);
-    expected.min_non_immune_uids = 3;
+    (expected.owner_cut_enabled, expected.root_claim_threshold) = (false, 9);
     assert_eq!(params::subnet(&state, 1), expected);
     let next = subnets::state_of(&state, 1).expect("the subnet exists");
     assert_eq!(next.root_proportion, U96F32::from_bits(77));
@@ -346,7 +374,7 @@ fn errors_of_names() {
     check_errors(
         5,
         vec![
-            ("no such subnet", |_| {}, "//Alice", symbol(9, "β"), CallError::SubnetDoesNotExist),
+            ("no such subnet", |_| {}, "//Alice", symbol(9, "β"), CallError::SubnetNotExists),
             ("not the owner", |_| {}, "//Eve", symbol(1, "§"), CallError::BadOrigin),
             ("an unknown symbol", |_| {}, "//Alice", symbol(1, "§"), CallError::SymbolDoesNotExist),
             ("the current symbol", |_| {}, "//Alice", symbol(1, "α"), CallError::SymbolAlreadyInUse),
@@ -372,6 +400,12 @@ fn errors_of_names() {
             ("a subnet's account", |_| {}, "//Alice", system, CallError::CannotUseSystemAccount),
         ],
     );
+}
+
+#[test]
+fn under_425_the_symbol_of_a_missing_subnet_has_another_error() {
+    let refused = call(&mut Overlay::new(&chain_of(425).state), 5, "//Alice", &symbol(9, "β"));
+    assert_eq!(refused, Err(CallError::SubnetDoesNotExist));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Tests of a hotkey's take, of hotkey ownership, and of child keys.
 
 use super::*;
-use crate::ledger::stakes::MAX_HOTKEYS;
+use crate::{ledger::stakes::MAX_HOTKEYS, testing::chain_of};
 use std::assert_matches;
 
 fn increase(hotkey: &str, take: u16) -> Call {
@@ -142,7 +142,7 @@ fn a_hotkey_can_leave_only_an_owner_that_does_not_use_it() {
     let associate = |hotkey| Call::TryAssociateHotkey { hotkey: account(hotkey) };
     let mut state = Overlay::new(&base);
     call(&mut state, 1, "//Eve", &associate("//key")).expect("works");
-    // Anybody can stake to a hotkey or register it on root. Neither stops the hotkey from removing its owner.
+    // Neither the stake of others nor a UID on root stops the hotkey from removing its owner.
     stakes::increase(&mut state, 0, &account("//key"), &account("//Alice"), Alpha::new(1));
     call(&mut state, 101, "//Eve", &Call::RootRegister { hotkey: account("//key") }).expect("works");
     call(&mut state, 102, "//key", &associate("//key")).expect("works");
@@ -160,12 +160,21 @@ fn a_hotkey_can_leave_only_an_owner_that_does_not_use_it() {
 
 #[test]
 fn others_can_fill_half_of_a_coldkeys_list_of_hotkeys() {
-    let base = dev_state();
-    let mut state = Overlay::new(&base);
+    fill_list_of_hotkeys(&dev_state(), 256, CallError::TooManyStakingHotkeys);
+}
+
+#[test]
+fn under_425_a_coldkey_can_use_its_whole_list_of_hotkeys() {
+    fill_list_of_hotkeys(&chain_of(425).state, MAX_HOTKEYS, CallError::TooManyHotkeys);
+}
+
+/// Checks that //Eve can have `most` hotkeys, and that others can give her stake with only half as many.
+fn fill_list_of_hotkeys(base: &MemoryState, most: usize, too_many: CallError) {
+    let mut state = Overlay::new(base);
     let hotkey = |number: usize| AccountId(std::array::from_fn(|at| number.to_be_bytes()[at % 8]));
     let (eve, val) = (account("//Eve"), account("//val-b"));
     let known = stakes::staking_hotkeys(&state, &eve).len();
-    for number in known + 1..=MAX_HOTKEYS / 2 {
+    for number in known + 1..=most / 2 {
         stakes::own(&mut state, &hotkey(number), &eve);
     }
     let give = Call::TransferStake {
@@ -176,14 +185,14 @@ fn others_can_fill_half_of_a_coldkeys_list_of_hotkeys() {
         amount: Alpha::whole(1),
         min_received: Alpha::ZERO,
     };
-    assert_eq!(call(&mut state, 1, "//Two", &give), Err(CallError::TooManyHotkeys));
-    for number in MAX_HOTKEYS / 2 + 1..=MAX_HOTKEYS {
+    assert_eq!(call(&mut state, 1, "//Two", &give), Err(too_many));
+    for number in most / 2 + 1..=most {
         let claim = Call::TryAssociateHotkey { hotkey: hotkey(number) };
         call(&mut state, 1, "//Eve", &claim).expect("the coldkey itself can fill the rest");
     }
     let stake = |hotkey| Call::AddStake { hotkey, netuid: 0, amount: Tao::whole(1) };
-    assert_eq!(call(&mut state, 1, "//Eve", &stake(val)), Err(CallError::TooManyHotkeys));
-    call(&mut state, 1, "//Eve", &stake(hotkey(MAX_HOTKEYS))).expect("the hotkey is in the list");
+    assert_eq!(call(&mut state, 1, "//Eve", &stake(val)), Err(too_many));
+    call(&mut state, 1, "//Eve", &stake(hotkey(most))).expect("the hotkey is in the list");
 }
 
 fn set_children(hotkey: &str, netuid: u16, children: &[(u64, &str)]) -> Call {
@@ -206,12 +215,6 @@ fn with_hotkey(state: &mut Overlay<'_>) {
 
 #[test]
 fn errors_of_setting_children() {
-    let six: Vec<(u64, &str)> =
-        ["//1", "//2", "//3", "//4", "//5", "//6"].into_iter().map(|child| (u64::MAX, child)).collect();
-    let just_set = |state: &mut Overlay<'_>| {
-        with_hotkey(state);
-        call(state, 51, "//Eve", &set_children("//hot", 1, &[])).expect("no rate limit applies yet");
-    };
     let without_stake = |state: &mut Overlay<'_>| {
         with_hotkey(state);
         with_network(state, |network| network.stake_threshold = 1);
@@ -222,7 +225,6 @@ fn errors_of_setting_children() {
     check_errors(
         200,
         vec![
-            ("too soon", just_set, "//Bob", set_children("//hot", 1, &twice), CallError::TxRateLimitExceeded),
             ("on root", with_hotkey, "//Bob", on_root, CallError::RegistrationNotPermittedOnRootSubnet),
             (
                 "no such subnet",
@@ -239,6 +241,13 @@ fn errors_of_setting_children() {
                 CallError::NonAssociatedColdKey,
             ),
             (
+                "6 children",
+                with_hotkey,
+                "//Eve",
+                set_children("//hot", 1, &[(1, "//hot"); 6]),
+                CallError::TooManyChildren,
+            ),
+            (
                 "a repeated child",
                 with_hotkey,
                 "//Eve",
@@ -252,12 +261,11 @@ fn errors_of_setting_children() {
                 set_children("//hot", 1, &twice[..1]),
                 CallError::InvalidChild,
             ),
-            ("6 children", with_hotkey, "//Eve", set_children("//hot", 1, &six), CallError::TooManyChildren),
             (
                 "above 100%",
                 with_hotkey,
                 "//Eve",
-                set_children("//hot", 1, &six[..2]),
+                set_children("//hot", 1, &[(u64::MAX, "//1"), (u64::MAX, "//2")]),
                 CallError::ProportionOverflow,
             ),
             (
@@ -274,13 +282,33 @@ fn errors_of_setting_children() {
                 set_children("//hot", 1, &[(1, "//a")]),
                 CallError::NotEnoughStakeToSetChildkeys,
             ),
+            (
+                "too little stake, and no children to remove",
+                without_stake,
+                "//Eve",
+                set_children("//hot", 1, &[]),
+                CallError::NotEnoughStakeToSetChildkeys,
+            ),
         ],
     );
 }
 
 #[test]
-fn children_can_be_set_again_after_150_blocks_and_given_up_without_stake() {
+fn children_can_be_set_again_at_once_and_given_up_without_stake() {
     let base = dev_state();
+    let mut state = Overlay::new(&base);
+    with_hotkey(&mut state);
+    let (hotkey, block) = (account("//hot"), 50 + u64::from(params::subnet(&state, 1).tempo));
+    let asked = call(&mut state, 50, "//Eve", &set_children("//hot", 1, &[(1, "//a")]));
+    let children = vec![(1, account("//a"))];
+    assert_eq!(asked, Ok(vec![Event::SetChildrenScheduled { hotkey, netuid: 1, block, children }]));
+    with_network(&mut state, |network| network.stake_threshold = 1);
+    assert!(call(&mut state, 50, "//Eve", &set_children("//hot", 1, &[])).is_ok());
+}
+
+#[test]
+fn under_495_children_can_be_set_again_only_after_150_blocks() {
+    let base = chain_of(495).state;
     let mut state = Overlay::new(&base);
     with_hotkey(&mut state);
     let (hotkey, block) = (account("//hot"), 50 + params::network(&state).pending_childkey_cooldown);
@@ -290,6 +318,11 @@ fn children_can_be_set_again_after_150_blocks_and_given_up_without_stake() {
     with_network(&mut state, |network| network.stake_threshold = 1);
     let none = set_children("//hot", 1, &[]);
     assert_eq!(call(&mut state, 199, "//Eve", &none), Err(CallError::TxRateLimitExceeded));
+    assert_eq!(
+        call(&mut state, 199, "//Bob", &none),
+        Err(CallError::TxRateLimitExceeded),
+        "before the owner"
+    );
     assert!(call(&mut state, 200, "//Eve", &none).is_ok());
 }
 
@@ -361,9 +394,6 @@ fn root_validators_lend_to_the_owner_of_a_new_subnet_unless_they_opt_out() {
         crate::ledger::subnets::put_state(&mut state, ROOT, &root);
     }
     assert_eq!(call(&mut state, 201, "//Eve", &lend("//no", false)), Err(CallError::NonAssociatedColdKey));
-    with_hotkey(&mut state);
-    let not_on_root = Err(CallError::HotKeyNotRegisteredInSubNet);
-    assert_eq!(call(&mut state, 201, "//Eve", &lend("//hot", false)), not_on_root);
     let hotkey = account("//no");
     let said = Ok(vec![Event::AutoParentDelegationEnabledSet { hotkey, enabled: false }]);
     assert_eq!(call(&mut state, 201, "//Ferdie", &lend("//no", false)), said);
@@ -377,6 +407,17 @@ fn root_validators_lend_to_the_owner_of_a_new_subnet_unless_they_opt_out() {
     let parents = children::parents(&state, netuid.expect("a subnet"), &account("//new"));
     assert!(parents.contains(&(u64::MAX, account("//yes"))));
     assert!(!parents.iter().any(|(_, parent)| *parent == hotkey));
+}
+
+#[test]
+fn under_425_only_a_member_of_root_can_opt_out() {
+    let base = chain_of(425).state;
+    let mut state = Overlay::new(&base);
+    with_hotkey(&mut state);
+    assert_eq!(
+        call(&mut state, 1, "//Eve", &lend("//hot", false)),
+        Err(CallError::HotKeyNotRegisteredInSubNet)
+    );
 }
 
 #[test]

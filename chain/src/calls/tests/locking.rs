@@ -1,7 +1,14 @@
 //! Tests of locks, of root dividends, and of the parameter `payout_rule`, which is either `exact` (0) or `fair` (1).
+//!
+//! The root dividends here are the claims of runtime 425. `extensions/baskets` tests today's.
 
 use super::*;
-use crate::{calls::create_subnet, genesis::ParamText, ledger::subnets::Subnet};
+use crate::{
+    calls::create_subnet,
+    genesis::ParamText,
+    ledger::subnets::Subnet,
+    testing::{chain_of, genesis_of},
+};
 use taonet_subnets::pool::Pool;
 
 const STAKE: u64 = 1_000_000_000;
@@ -125,9 +132,10 @@ fn keep(subnets: impl IntoIterator<Item = u16>) -> RootClaimType {
     RootClaimType::KeepSubnets { subnets: subnets.into_iter().collect() }
 }
 
-/// A dev network with two similar subnets. On each subnet, the root stakers of `//val-a` are owed 10 alpha.
+/// A dev network of runtime 425 with two similar subnets. On each subnet, the root stakers of `//val-a` are owed
+/// 10 alpha.
 fn with_dividends() -> MemoryState {
-    let mut base = dev_state();
+    let mut base = chain_of(425).state;
     let mut state = Overlay::new(&base);
     let subnet = Subnet { owner: Some(account("//Alice")), ..Subnet::default() };
     let pool = Pool::new(Tao::whole(5_000), Alpha::whole(4_000));
@@ -154,21 +162,17 @@ fn alices(state: &dyn StateRead, netuid: u16) -> (u64, u64) {
 }
 
 #[test]
-fn errors_of_claims() {
-    let bad = CallError::InvalidSubnetNumber;
-    check_errors(
-        1,
-        vec![
-            ("an empty list", |_| {}, "//Alice", claim([]), bad),
-            ("six subnets", |_| {}, "//Alice", claim(1..=6), bad),
-            ("KeepSubnets is empty", |_| {}, "//Alice", choose(keep([])), bad),
-            ("KeepSubnets is too long", |_| {}, "//Alice", choose(keep(0..=4_096)), bad),
-        ],
-    );
+fn under_425_a_list_of_subnets_can_be_neither_empty_nor_too_long() {
+    let base = chain_of(425).state;
+    for bad in [claim([]), claim(1..=6), choose(keep([])), choose(keep(0..=4_096))] {
+        let mut state = Overlay::new(&base);
+        assert_eq!(call(&mut state, 1, "//Alice", &bad), Err(CallError::InvalidSubnetNumber), "{bad:?}");
+        assert!(state.into_changes().is_empty(), "{bad:?}");
+    }
 }
 
 #[test]
-fn swapped_dividends_become_root_stake() {
+fn under_425_swapped_dividends_become_root_stake() {
     let base = with_dividends();
     let mut state = Overlay::new(&base);
     let (staked, owed) = (alices(&state, ROOT).0, alices(&state, 1).1);
@@ -201,7 +205,7 @@ fn swapped_dividends_become_root_stake() {
 }
 
 #[test]
-fn kept_dividends_become_stake() {
+fn under_425_kept_dividends_become_stake() {
     let table = [
         (RootClaimType::Keep, [true, true]),
         (RootClaimType::Swap, [false, false]),
@@ -229,7 +233,7 @@ fn kept_dividends_become_stake() {
 }
 
 #[test]
-fn a_sale_that_fails_undoes_the_whole_claim() {
+fn under_425_a_sale_that_fails_undoes_the_whole_claim() {
     let mut base = with_dividends();
     let mut state = Overlay::new(&base);
     // Subnet 2 has too little TAO to pay anything.
@@ -251,7 +255,7 @@ fn a_sale_that_fails_undoes_the_whole_claim() {
 }
 
 #[test]
-fn dividends_below_the_threshold_are_not_claimed() {
+fn under_425_dividends_below_the_threshold_are_not_claimed() {
     let base = with_dividends();
     let owed = alices(&base, 1).1;
     for (threshold, is_paid) in [(0, true), (owed, true), (owed + 1, false)] {
@@ -264,8 +268,8 @@ fn dividends_below_the_threshold_are_not_claimed() {
 }
 
 #[test]
-fn claims_enter_the_list_and_only_an_empty_root_stake_leaves_it() {
-    let base = dev_state();
+fn under_425_claims_enter_the_list_and_only_an_empty_root_stake_leaves_it() {
+    let base = chain_of(425).state;
     let mut state = Overlay::new(&base);
     let count = claims::claimants(&state);
     assert_eq!(count, 3, "the genesis has three root stakers");
@@ -296,7 +300,7 @@ fn claimed_for(state: &mut Overlay<'_>, parent: u8) -> BTreeSet<AccountId> {
 }
 
 #[test]
-fn each_block_claims_for_the_drawn_coldkeys() {
+fn under_425_each_block_claims_for_the_drawn_coldkeys() {
     let base = with_dividends();
     for (count, parent, drawn) in [(0, 1, vec![]), (1, 1, vec![1]), (1, 2, vec![2]), (50, 7, vec![0, 1, 2])] {
         let mut state = Overlay::new(&base);
@@ -310,7 +314,7 @@ fn each_block_claims_for_the_drawn_coldkeys() {
 }
 
 #[test]
-fn a_failed_automatic_claim_is_dropped_silently() {
+fn under_425_a_failed_automatic_claim_is_dropped_silently() {
     let base = with_dividends();
     let mut state = Overlay::new(&base);
     with_network(&mut state, |network| network.num_root_claims = 50);
@@ -330,8 +334,7 @@ struct Net {
 }
 
 impl Net {
-    fn new(rule: u8, change: impl FnOnce(&mut Genesis)) -> Net {
-        let mut genesis = dev_genesis();
+    fn new(mut genesis: Genesis, rule: u8, change: impl FnOnce(&mut Genesis)) -> Net {
         genesis.params.insert("num_root_claims".to_owned(), ParamText::from(0));
         genesis.params.insert("payout_rule".to_owned(), ParamText::from(rule));
         change(&mut genesis);
@@ -374,7 +377,7 @@ fn remove_all(hotkey: &str, netuid: u16) -> Call {
 
 #[test]
 fn tao_that_the_pool_rejects_stays_with_the_coldkey() {
-    let mut net = Net::new(0, |_| {});
+    let mut net = Net::new(dev_genesis(), 0, |_| {});
     net.call("//Eve", Call::RegisterNetwork { hotkey: account("//hot") });
     net.call("//Eve", Call::StartCall { netuid: 2 });
     let before = net.tao("//Two");
@@ -387,9 +390,20 @@ fn tao_that_the_pool_rejects_stays_with_the_coldkey() {
 }
 
 #[test]
-fn unassigned_dividends_go_to_the_owner_or_the_next_staker() {
-    let gains = EXACT_AND_FAIR.map(|rule| {
-        let mut net = Net::new(rule, |genesis| {
+fn unassigned_dividends_go_to_the_owner() {
+    assert_eq!(gains_of_owner_and_next_staker(&dev_genesis()), [(true, false); 2]);
+}
+
+#[test]
+fn under_425_unassigned_dividends_go_to_the_next_staker_unless_payouts_are_fair() {
+    assert_eq!(gains_of_owner_and_next_staker(&genesis_of(425)), [(false, true), (true, false)]);
+}
+
+/// Lets a hotkey without stakers earn dividends. Returns whether its owner and its next staker gain from them, with
+/// exact and with fair payouts.
+fn gains_of_owner_and_next_staker(genesis: &Genesis) -> [(bool, bool); 2] {
+    EXACT_AND_FAIR.map(|rule| {
+        let mut net = Net::new(genesis.clone(), rule, |genesis| {
             genesis.params.insert("pending_childkey_cooldown".into(), ParamText::from(0));
         });
         let (parent, child) = (account("//val-a"), account("//child"));
@@ -407,14 +421,13 @@ fn unassigned_dividends_go_to_the_owner_or_the_next_staker() {
         net.call("//Eve", remove_all("//child", 1));
         assert_eq!(violations(&net.state), []);
         (earned > Alpha::whole(3), net.tao("//Eve") > before + 3)
-    });
-    assert_eq!(gains, [(false, true), (true, false)]);
+    })
 }
 
 #[test]
-fn unclaimed_root_dividends_are_kept_if_payouts_are_fair() {
+fn under_425_unclaimed_root_dividends_are_kept_if_payouts_are_fair() {
     for rule in EXACT_AND_FAIR {
-        let mut net = Net::new(rule, |_| {});
+        let mut net = Net::new(genesis_of(425), rule, |_| {});
         net.blocks(100);
         let ferdie = account("//Ferdie");
         let owed = |net: &Net| claims::owed(&net.state, 1, &account("//val-b"), &ferdie);
@@ -433,8 +446,8 @@ fn unclaimed_root_dividends_are_kept_if_payouts_are_fair() {
 }
 
 #[test]
-fn a_credit_above_the_root_stake_is_shared_only_where_payouts_are_fair() {
-    let base = dev_state();
+fn under_425_a_credit_above_the_root_stake_is_shared_only_where_payouts_are_fair() {
+    let base = chain_of(425).state;
     for (rule, owed) in [(false, 0), (true, 1_000)] {
         let mut state = Overlay::new(&base);
         with_network(&mut state, |network| network.payout_rule = rule.into());
@@ -448,8 +461,8 @@ fn a_credit_above_the_root_stake_is_shared_only_where_payouts_are_fair() {
 }
 
 #[test]
-fn accounts_without_root_stake_crowd_the_list_only_where_payouts_are_exact() {
-    let base = dev_state();
+fn under_425_accounts_without_root_stake_crowd_the_list_only_where_payouts_are_exact() {
+    let base = chain_of(425).state;
     for (rule, more) in [(0, 1), (1, 0)] {
         let mut state = Overlay::new(&base);
         let before = claims::claimants(&state);
@@ -469,7 +482,7 @@ fn accounts_without_root_stake_crowd_the_list_only_where_payouts_are_exact() {
 #[test]
 fn the_last_buyer_shares_the_pot_of_a_genesis_subnet_only_with_exact_payouts() {
     let gains = EXACT_AND_FAIR.map(|rule| {
-        let mut net = Net::new(rule, |genesis| {
+        let mut net = Net::new(dev_genesis(), rule, |genesis| {
             genesis.subnets[0].stakes.retain(|stake| stake.coldkey == account("//Two"));
             genesis.params.insert("subnet_limit".into(), ParamText::from(1));
             genesis.params.insert("network_immunity_period".into(), ParamText::from(5));

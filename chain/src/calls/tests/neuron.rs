@@ -9,6 +9,7 @@ use crate::{
         neurons::Certificate,
         registration::{self, WORK_WINDOW},
     },
+    testing::chain_of,
 };
 use std::assert_matches;
 use taonet_subnets::registration::historic::Work;
@@ -81,7 +82,7 @@ fn a_registration_costs_the_price_and_raises_it() {
     let events = call(&mut state, 5, "//Eve", &register(1, "//new")).expect("works");
     assert_eq!(
         events,
-        [Event::NeuronRegistered { netuid: 1, uid: 8, hotkey: account("//new") }, price_paid("//Eve", "1")]
+        [price_paid("//Eve", "1"), Event::NeuronRegistered { netuid: 1, uid: 8, hotkey: account("//new") }]
     );
     let after = subnets::state_of(&state, 1).expect("subnet 1");
     assert_eq!(accounts::balance(&state, &account("//Eve")), balance.saturating_sub(before.burn));
@@ -94,6 +95,18 @@ fn a_registration_costs_the_price_and_raises_it() {
     assert_eq!(epochs::last_update(&state, 1).last(), Some(&5));
     assert_eq!(stakes::owner(&state, &account("//new")), Some(account("//Eve")));
     assert_eq!(violations(&state), []);
+}
+
+#[test]
+fn under_425_and_495_a_registration_reports_its_price_last() {
+    let registered = Event::NeuronRegistered { netuid: 1, uid: 8, hotkey: account("//new") };
+    for runtime in [425, 495] {
+        let base = chain_of(runtime).state;
+        let mut state = Overlay::new(&base);
+        let events = call(&mut state, 5, "//Eve", &register(1, "//new"));
+        assert_eq!(events, Ok(vec![registered.clone(), price_paid("//Eve", "1")]), "runtime {runtime}");
+        assert_eq!(violations(&state), [], "runtime {runtime}");
+    }
 }
 
 /// The expected events when `new` replaces `old` at UID 1. The pruning score of `old` is 0.
@@ -116,7 +129,7 @@ fn in_a_full_subnet_the_least_earning_neuron_makes_room() {
     // replaced first. If their ages are equal too, the lowest UID is replaced.
     epochs::set_weights(&mut state, 1, 2, &vec![(1, 9), (3, 7)]);
     let events = call(&mut state, 5, "//Eve", &register(1, "//new")).expect("works");
-    assert_eq!(events[..2], replaced(1, "//val-b", "//new"));
+    assert_eq!(events[1..], replaced(1, "//val-b", "//new"));
     assert_eq!(neurons::uid(&state, 1, &account("//val-b")), None);
     assert_eq!(neurons::uid(&state, 1, &account("//new")), Some(1));
     assert_eq!(neurons::count(&state, 1), 8);
@@ -127,8 +140,53 @@ fn in_a_full_subnet_the_least_earning_neuron_makes_room() {
 }
 
 #[test]
-fn root_takes_members_by_stake_once_it_is_full() {
-    let base = dev_state();
+fn errors_of_joining_root() {
+    let join = |uri: &str| Call::RootRegister { hotkey: account(uri) };
+    let system = Call::RootRegister { hotkey: accounts::subnet_account(ROOT) };
+    // The three validators of the genesis are members, and still immune.
+    let full = |state: &mut Overlay<'_>| {
+        let values = SubnetParams { max_allowed_uids: 3, immunity_period: 2, ..params::subnet(state, ROOT) };
+        params::put_subnet(state, ROOT, &values);
+    };
+    check_errors(
+        1,
+        vec![
+            (
+                "this block already has a registration",
+                |state| {
+                    subnets::update(state, ROOT, |root| {
+                        (root.registrations.this_block, root.registrations.this_interval) = (1, 3)
+                    })
+                },
+                "//nobody",
+                join("//val-a"),
+                CallError::TooManyRegistrationsThisBlock,
+            ),
+            (
+                "this interval already has three registrations",
+                |state| subnets::update(state, ROOT, |root| root.registrations.this_interval = 3),
+                "//nobody",
+                join("//val-a"),
+                CallError::TooManyRegistrationsThisInterval,
+            ),
+            (
+                "already a member",
+                full,
+                "//nobody",
+                join("//val-a"),
+                CallError::HotKeyAlreadyRegisteredInSubNet,
+            ),
+            ("a subnet's account", full, "//nobody", system, CallError::CannotUseSystemAccount),
+            ("somebody else's hotkey", full, "//nobody", join("//m1"), CallError::NonAssociatedColdKey),
+            ("nobody can be replaced", full, "//nobody", join("//new"), CallError::NoNeuronIdAvailable),
+            ("no money", |_| {}, "//nobody", join("//new"), CallError::InsufficientTaoBalance),
+        ],
+    );
+}
+
+#[test]
+fn under_425_root_takes_members_by_stake_once_it_is_full() {
+    let base = chain_of(425).state;
     let mut state = Overlay::new(&base);
     let join = |uri: &str| Call::RootRegister { hotkey: account(uri) };
     let mut values = params::subnet(&state, ROOT);
@@ -165,8 +223,8 @@ fn members_of_root_start_with_the_default_take() {
 }
 
 #[test]
-fn a_hotkey_registered_on_root_by_others_does_not_lend() {
-    let base = dev_state();
+fn under_425_a_hotkey_registered_on_root_by_others_does_not_lend() {
+    let base = chain_of(425).state;
     for (signer, lends) in [("//Eve", false), ("//Ferdie", true), ("//val-b", true)] {
         let mut state = Overlay::new(&base);
         let val = account("//val-b");
@@ -536,7 +594,7 @@ fn axon_and_prometheus_have_separate_rate_limits() {
 }
 
 #[test]
-fn a_malformed_certificate_is_ignored() {
+fn an_empty_certificate_is_ignored_and_a_long_one_refused() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let hotkey = account("//m1");
@@ -545,7 +603,6 @@ fn a_malformed_certificate_is_ignored() {
     for (port, bytes, expected) in [
         (80, &[][..], None),
         (81, &longest[..], known.clone()),
-        (82, &[1; MAX_CERTIFICATE_BYTES + 1][..], known.clone()),
         (83, &[][..], known),
         (84, &[9][..], Some(Certificate { algorithm: 9, public_key: Vec::new() })),
     ] {
@@ -554,6 +611,23 @@ fn a_malformed_certificate_is_ignored() {
         assert_eq!(neurons::axon(&state, 1, &hotkey).map(|axon| axon.info.port), Some(port));
         assert_eq!(neurons::certificate(&state, 1, &hotkey), expected, "port {port}");
     }
+    let too_long = axon_tls(85, &[1; MAX_CERTIFICATE_BYTES + 1]);
+    assert_eq!(call(&mut state, 1, "//m1", &too_long), Err(CallError::InvalidValue));
+}
+
+#[test]
+fn under_495_a_long_certificate_is_ignored() {
+    let base = chain_of(495).state;
+    let mut state = Overlay::new(&base);
+    let hotkey = account("//m1");
+    call(&mut state, 1, "//m1", &axon_tls(80, &[9])).expect("works");
+    let events = call(&mut state, 1, "//m1", &axon_tls(81, &[1; MAX_CERTIFICATE_BYTES + 1]));
+    assert_eq!(events, Ok(vec![Event::AxonServed { netuid: 1, hotkey }]));
+    assert_eq!(neurons::axon(&state, 1, &hotkey).map(|axon| axon.info.port), Some(81));
+    assert_eq!(
+        neurons::certificate(&state, 1, &hotkey),
+        Some(Certificate { algorithm: 9, public_key: Vec::new() })
+    );
 }
 
 #[test]

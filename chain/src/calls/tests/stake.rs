@@ -1,6 +1,7 @@
 //! Staking and unstaking, and small nominations.
 
 use super::*;
+use crate::{ledger::baskets, testing::chain_of};
 use std::assert_matches;
 
 const TAO: u64 = 1_000_000_000;
@@ -202,8 +203,31 @@ fn a_limit_order_is_filled_up_to_its_limit() {
 }
 
 #[test]
-fn root_stake_is_one_to_one_and_keeps_claims() {
+fn root_stake_is_one_to_one_and_keeps_shares_of_the_basket() {
     let base = dev_state();
+    let mut state = Overlay::new(&base);
+    let (hotkey, one) = (account("//val-c"), account("//One"));
+    subnets::update(&mut state, 1, |subnet| {
+        subnet.alpha_out = subnet.alpha_out.saturating_add(Alpha::whole(30));
+    });
+    claims::credit(&mut state, 1, &hotkey, Alpha::whole(30));
+    baskets::settle(&mut state, &hotkey).expect("a deposit");
+    // A first deposit gets a share for each RAO that it would sell for, at a price of about 1.25.
+    let owed = baskets::owed(&state, &hotkey, &one);
+    assert!(owed > 37 * TAO);
+    call(&mut state, 1, "//Eve", &add("//val-c", ROOT, 10_000 * TAO)).expect("works");
+    call(&mut state, 1, "//One", &add("//val-c", ROOT, 1_000 * TAO)).expect("works");
+    assert_eq!(baskets::owed(&state, &hotkey, &account("//Eve")), 0);
+    call(&mut state, 1, "//One", &remove("//val-c", ROOT, 1_000 * TAO)).expect("works");
+    // Each change of the watermark is rounded.
+    assert!(baskets::owed(&state, &hotkey, &one).abs_diff(owed) <= 1);
+    assert_eq!(stakes::stake(&state, ROOT, &hotkey, &account("//Eve")), Alpha::whole(10_000));
+    assert_eq!(violations(&state), []);
+}
+
+#[test]
+fn under_425_root_stake_keeps_claims() {
+    let base = chain_of(425).state;
     let mut state = Overlay::new(&base);
     let (hotkey, one) = (account("//val-c"), account("//One"));
     subnets::update(&mut state, 1, |subnet| {
@@ -294,7 +318,7 @@ fn errors() {
                 CallError::AmountTooLow,
             ),
             ("no stake to remove", |_| {}, "//Eve", full(1, None), CallError::AmountTooLow),
-            ("no such subnet", |_| {}, "//Ferdie", full(9, None), CallError::SubtokenDisabled),
+            ("no such subnet", |_| {}, "//Ferdie", full(9, None), CallError::SubnetNotExists),
             ("no such subnet", |_| {}, "//Ferdie", full(9, Some(0)), CallError::SubnetNotExists),
             (
                 "only a part can be sold",
@@ -406,9 +430,20 @@ fn a_higher_minimum_pays_out_small_nominations_at_once() {
 }
 
 #[test]
-fn small_nominations_are_paid_out_by_hotkey_first() {
-    let base = dev_state();
-    let mut state = Overlay::new(&base);
+fn small_nominations_are_paid_out_in_the_order_of_subtensors_storage() {
+    let paid = paid_out_nominations(&dev_state());
+    assert!(paid.is_sorted_by_key(|(hotkey, netuid)| (hotkey.storage_order(), *netuid)), "{paid:?}");
+}
+
+#[test]
+fn under_495_small_nominations_are_paid_out_in_the_order_of_their_hotkeys() {
+    let paid = paid_out_nominations(&chain_of(495).state);
+    assert!(paid.is_sorted(), "{paid:?}");
+}
+
+/// Makes four small nominations and raises the minimum. Returns their hotkeys and netuids in the order of the payments.
+fn paid_out_nominations(base: &MemoryState) -> Vec<(AccountId, u16)> {
+    let mut state = Overlay::new(base);
     let places = [("//val-a", 1), ("//val-a", ROOT), ("//val-c", 1), ("//val-c", ROOT)];
     for (hotkey, netuid) in places {
         let add = Call::AddStake { hotkey: account(hotkey), netuid, amount: Tao::new(100_000_000) };
@@ -416,8 +451,6 @@ fn small_nominations_are_paid_out_by_hotkey_first() {
     }
     // The minimum becomes 0.5 TAO.
     let events = call(&mut state, 1, "//Alice", &minimum(250_000_000)).expect("works");
-    let mut expected: Vec<_> = places.map(|(hotkey, netuid)| (account(hotkey), netuid)).into();
-    expected.sort_unstable();
     let paid: Vec<_> = events
         .iter()
         .filter_map(|event| match event {
@@ -425,12 +458,25 @@ fn small_nominations_are_paid_out_by_hotkey_first() {
             _ => None,
         })
         .collect();
-    assert_eq!(paid, expected);
+    let expected = places.map(|(hotkey, netuid)| (account(hotkey), netuid));
+    assert!(paid.len() == 4 && expected.iter().all(|place| paid.contains(place)), "{paid:?}");
+    paid
 }
 
 #[test]
-fn a_small_nomination_that_cannot_be_paid_is_gone() {
+fn a_small_nomination_that_cannot_be_paid_stays() {
     let base = dev_state();
+    let mut state = Overlay::new(&base);
+    subnets::update(&mut state, 1, |subnet| subnet.pool.tao = Tao::new(999_999));
+    let events = call(&mut state, 1, "//Alice", &minimum(1_000_000)).expect("works");
+    assert_eq!(events.len(), 1);
+    assert_eq!(stake(&state, 1, "//Two"), Alpha::whole(1_000));
+    assert_eq!(violations(&state), []);
+}
+
+#[test]
+fn under_495_a_small_nomination_that_cannot_be_paid_is_gone() {
+    let base = chain_of(495).state;
     let mut state = Overlay::new(&base);
     subnets::update(&mut state, 1, |subnet| subnet.pool.tao = Tao::new(999_999));
     let events = call(&mut state, 1, "//Alice", &minimum(1_000_000)).expect("works");
@@ -440,8 +486,8 @@ fn a_small_nomination_that_cannot_be_paid_is_gone() {
 }
 
 #[test]
-fn a_small_nomination_that_is_paid_out_takes_its_lock_along() {
-    let base = dev_state();
+fn under_495_a_small_nomination_that_is_paid_out_takes_its_lock_along() {
+    let base = chain_of(495).state;
     let mut state = Overlay::new(&base);
     let lock = Call::LockStake { hotkey: account("//val-b"), netuid: 1, amount: Alpha::whole(900) };
     call(&mut state, 1, "//Two", &lock).expect("works");
@@ -454,7 +500,7 @@ fn a_small_nomination_that_is_paid_out_takes_its_lock_along() {
 
 #[test]
 fn a_small_nomination_stays_while_it_is_locked() {
-    let base = crate::testing::chain().state;
+    let base = dev_state();
     let mut state = Overlay::new(&base);
     let (hotkey, eve) = (account("//val-b"), account("//Eve"));
     with_network(&mut state, |network| network.nominator_min_required_stake = 100_000_000);
@@ -464,6 +510,8 @@ fn a_small_nomination_stays_while_it_is_locked() {
 
     let most = stakes::stake(&state, 1, &hotkey, &eve).units() - 100_000_000;
     assert_eq!(call(&mut state, 1, "//Eve", &remove("//val-b", 1, most)).map(|events| events.len()), Ok(1));
+    // Nor does a higher minimum sell it.
+    call(&mut state, 1, "//Alice", &minimum(250_000_000)).expect("works");
     assert!(!stakes::stake(&state, 1, &hotkey, &eve).is_zero());
     assert_eq!(violations(&state), []);
 }

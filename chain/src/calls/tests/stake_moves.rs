@@ -1,6 +1,7 @@
 //! Tests of moving stake to another hotkey, coldkey or subnet, and of burning and recycling stake.
 
 use super::*;
+use crate::{ledger::baskets, testing::chain_of};
 use std::assert_matches;
 
 const UNIT: u64 = 1_000_000_000;
@@ -229,12 +230,13 @@ fn within_a_subnet_shares_change_hands_without_a_trade() {
     assert_eq!(stake(&state, 1, "//val-b", "//Ferdie"), Alpha::whole(4_998));
     assert_eq!(stake(&state, 1, "//val-c", "//Ferdie"), Alpha::whole(2));
     assert_eq!(subnets::state_of(&state, 1), before);
-    assert_eq!(stakes::take(&state, &account("//val-c")), stakes::take(&base, &account("//val-c")));
+    // //Ferdie does not own //val-c, so it becomes a delegate.
+    assert_eq!(stakes::take(&state, &account("//val-c")), Some(stakes::DEFAULT_TAKE));
     assert_eq!(violations(&state), []);
 }
 
 #[test]
-fn a_transfer_is_capped_at_the_stake() {
+fn the_largest_amount_transfers_the_whole_stake() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     call(&mut state, 1, "//Ferdie", &transfer("//nobody", (1, 1), u64::MAX)).expect("works");
@@ -323,6 +325,28 @@ fn root_stake_that_moves_takes_its_watermark_along() {
         subnet.alpha_out = subnet.alpha_out.saturating_add(Alpha::whole(30));
     });
     claims::credit(&mut state, 1, &account("//val-b"), Alpha::whole(30));
+    baskets::settle(&mut state, &account("//val-b")).expect("a deposit");
+    let owed = |state: &Overlay<'_>, who| baskets::owed(state, &account("//val-b"), &account(who));
+    let before = owed(&state, "//Ferdie");
+    assert!(before > 0);
+    // New stake has no claim on earlier dividends, even after it moves.
+    let stake = Call::AddStake { hotkey: account("//val-b"), netuid: ROOT, amount: Tao::whole(1_000) };
+    call(&mut state, 1, "//Ferdie", &stake).expect("works");
+    call(&mut state, 1, "//Ferdie", &transfer("//Eve", (ROOT, ROOT), 1_000 * UNIT)).expect("works");
+    assert_eq!(owed(&state, "//Eve"), 0);
+    // Each change of the watermark is rounded.
+    assert!(owed(&state, "//Ferdie").abs_diff(before) <= 1);
+    assert_eq!(violations(&state), []);
+}
+
+#[test]
+fn under_425_root_stake_that_moves_has_no_claim_on_earlier_dividends() {
+    let base = chain_of(425).state;
+    let mut state = Overlay::new(&base);
+    subnets::update(&mut state, 1, |subnet| {
+        subnet.alpha_out = subnet.alpha_out.saturating_add(Alpha::whole(30));
+    });
+    claims::credit(&mut state, 1, &account("//val-b"), Alpha::whole(30));
     let owed = |state: &Overlay<'_>, who| claims::owed(state, 1, &account("//val-b"), &account(who));
     let before = owed(&state, "//Ferdie");
     assert!(before > Alpha::ZERO);
@@ -402,7 +426,10 @@ fn a_dissolved_subnet_takes_nothing_and_its_successor_starts_empty() {
     call(&mut state, 3, "//Dave", &create).expect("works");
     assert_eq!(call(&mut state, 3, "//Ferdie", &swap((2, 1), UNIT)), Err(CallError::SubtokenDisabled));
     call(&mut state, 3, "//Dave", &Call::StartCall { netuid: 2 }).expect("works");
-    assert_eq!(call(&mut state, 3, "//Ferdie", &swap((2, 1), UNIT)), Err(CallError::AmountTooLow));
+    assert_eq!(
+        call(&mut state, 3, "//Ferdie", &swap((2, 1), UNIT)),
+        Err(CallError::NotEnoughStakeToWithdraw)
+    );
     call(&mut state, 3, "//Ferdie", &swap((1, 2), 10 * UNIT)).expect("works");
     assert!(stake(&state, 2, "//val-b", "//Ferdie") > Alpha::ZERO);
     assert_eq!(violations(&state), []);

@@ -1,6 +1,10 @@
 //! Weights, set openly or by commit and reveal.
 
 use super::*;
+use crate::{
+    params::revisions::Revision,
+    testing::{Setup, chain_of, chain_of_revision},
+};
 use taonet_subnets::yuma::submission::Commitment;
 
 fn set(netuid: u16, uids: &[u16], values: &[u16]) -> Call {
@@ -14,9 +18,10 @@ fn errors() {
     check_errors_under_all_revisions(
         50,
         &[
-            ("root", |_| {}, "//nobody", set(ROOT, &[1], &[]), CallError::CanNotSetRootNetworkWeights),
             ("unequal lists", |_| {}, "//nobody", set(9, &[1], &[]), CallError::WeightVecNotEqualSize),
+            ("root", |_| {}, "//nobody", set(ROOT, &[1], &[1]), CallError::CanNotSetRootNetworkWeights),
             ("no such subnet", |_| {}, "//nobody", set(9, &[1], &[1]), CallError::MechanismDoesNotExist),
+            ("a stranger", |_| {}, "//nobody", set(1, &[0], &[1]), CallError::HotKeyNotRegisteredInSubNet),
             (
                 "too little stake",
                 threshold,
@@ -25,30 +30,13 @@ fn errors() {
                 CallError::NotEnoughStakeToSetWeights,
             ),
             (
-                "commit-reveal is enabled",
-                |state| with_params(state, |params| params.commit_reveal_enabled = true),
-                "//nobody",
-                set(1, &[0; 9], &[0; 9]),
-                CallError::CommitRevealEnabled,
-            ),
-            (
-                "too soon",
-                |state| {
-                    with_params(state, |params| params.weights_set_rate_limit = 10);
-                    epochs::set_last_update(state, 1, 3, 41);
-                },
-                "//m1",
-                set(1, &[0], &[1]),
-                CallError::SettingWeightsTooFast,
-            ),
-            (
                 "more weights than UIDs",
                 |_| {},
-                "//nobody",
+                "//m1",
                 set(1, &[0; 9], &[0; 9]),
                 CallError::UidsLengthExceedUidsInSubNet,
             ),
-            ("a stranger", |_| {}, "//nobody", set(1, &[0], &[1]), CallError::HotKeyNotRegisteredInSubNet),
+            ("commit-reveal is enabled", hidden, "//m1", set(1, &[0], &[1]), CallError::CommitRevealEnabled),
             (
                 "an old version",
                 |state| with_params(state, |params| params.weights_version_key = 4),
@@ -57,6 +45,7 @@ fn errors() {
                 CallError::IncorrectWeightVersionKey,
             ),
             ("no permit", |_| {}, "//m1", set(1, &[4, 4], &[1, 1]), CallError::NeuronNoValidatorPermit),
+            ("too soon", just_updated, "//m1", set(1, &[3], &[1]), CallError::SettingWeightsTooFast),
             ("a repeated UID", |_| {}, "//val-b", set(1, &[9, 9], &[1, 1]), CallError::DuplicateUids),
             (
                 "no such neuron",
@@ -74,6 +63,39 @@ fn errors() {
             ),
         ],
     );
+}
+
+/// //m1 has set weights in block 41, and must wait ten blocks.
+fn just_updated(state: &mut Overlay<'_>) {
+    with_params(state, |params| params.weights_set_rate_limit = 10);
+    epochs::set_last_update(state, 1, 3, 41);
+}
+
+#[test]
+fn of_two_faults_runtime_425_and_revision_1_report_the_other() {
+    use CallError::*;
+    // The last two columns are today's error (yuma.md section 10.5) and the old one (section 10.1).
+    let table: [(Setup, _, _, _, _); 4] = [
+        (|_| {}, "//nobody", set(ROOT, &[1], &[]), WeightVecNotEqualSize, CanNotSetRootNetworkWeights),
+        (
+            |_| {},
+            "//nobody",
+            set(1, &[0; 9], &[0; 9]),
+            HotKeyNotRegisteredInSubNet,
+            UidsLengthExceedUidsInSubNet,
+        ),
+        (hidden, "//m1", set(1, &[0; 9], &[0; 9]), UidsLengthExceedUidsInSubNet, CommitRevealEnabled),
+        (just_updated, "//m1", set(1, &[0], &[1]), NeuronNoValidatorPermit, SettingWeightsTooFast),
+    ];
+    let chains = [chain(), chain_of(425), chain_of_revision(Revision::FIRST)];
+    for (setup, signer, failing, today, old) in table {
+        let results = chains.each_ref().map(|chain| {
+            let mut state = Overlay::new(&chain.state);
+            setup(&mut state);
+            call(&mut state, 50, signer, &failing)
+        });
+        assert_eq!(results, [today, old, old].map(Err), "{failing:?}");
+    }
 }
 
 #[test]
@@ -158,8 +180,8 @@ fn errors_of_commits() {
             ("root", |_| {}, "//nobody", on_root, CallError::CanNotSetRootNetworkWeights),
             ("no such subnet", |_| {}, "//nobody", missing, CallError::MechanismDoesNotExist),
             ("no such mechanism", |_| {}, "//nobody", commit(1, zero), CallError::MechanismDoesNotExist),
-            ("commit-reveal is off", |_| {}, "//nobody", commit(0, zero), CallError::CommitRevealDisabled),
-            ("a stranger", hidden, "//nobody", commit(0, zero), CallError::HotKeyNotRegisteredInSubNet),
+            ("a stranger", |_| {}, "//nobody", commit(0, zero), CallError::HotKeyNotRegisteredInSubNet),
+            ("commit-reveal is off", |_| {}, "//val-b", commit(0, zero), CallError::CommitRevealDisabled),
             (
                 "too soon",
                 |state| {
@@ -192,26 +214,33 @@ fn timelocked(mechanism: u8, commit: &[u8], version: u16) -> Call {
 
 #[test]
 fn errors_of_timelocked_commits() {
+    let long = [0; 5_001];
     check_errors(
         NOW,
         vec![
-            ("too long", |_| {}, "//nobody", timelocked(1, &[0; 5_001], 3), CallError::CommitTooLong),
-            ("no mechanism", |_| {}, "//nobody", timelocked(1, &[], 3), CallError::MechanismDoesNotExist),
+            ("no mechanism", |_| {}, "//nobody", timelocked(1, &long, 3), CallError::MechanismDoesNotExist),
+            (
+                "a stranger",
+                |_| {},
+                "//nobody",
+                timelocked(0, &long, 3),
+                CallError::HotKeyNotRegisteredInSubNet,
+            ),
             (
                 "commit-reveal is off",
                 |_| {},
-                "//nobody",
-                timelocked(0, &[], 3),
+                "//val-b",
+                timelocked(0, &long, 3),
                 CallError::CommitRevealDisabled,
             ),
             (
                 "another version",
                 hidden,
-                "//nobody",
-                timelocked(0, &[], 3),
+                "//val-b",
+                timelocked(0, &long, 3),
                 CallError::IncorrectCommitRevealVersion,
             ),
-            ("a stranger", hidden, "//nobody", timelocked(0, &[], 4), CallError::HotKeyNotRegisteredInSubNet),
+            ("too long", hidden, "//val-b", timelocked(0, &long, 4), CallError::CommitPayloadTooLarge),
             (
                 "too soon",
                 |state| {
@@ -337,8 +366,8 @@ fn errors_of_reveals() {
     check_errors(
         NOW,
         vec![
-            ("no such subnet", |_| {}, "//val-b", missing, CallError::NoWeightsCommitFound),
-            ("no such mechanism", hidden, "//val-b", reveal(16, legal()), CallError::NoWeightsCommitFound),
+            ("no such subnet", |_| {}, "//val-b", missing, CallError::MechanismDoesNotExist),
+            ("no such mechanism", hidden, "//val-b", reveal(16, legal()), CallError::MechanismDoesNotExist),
             ("never committed", hidden, "//val-b", reveal(0, legal()), CallError::NoWeightsCommitFound),
             (
                 "too early",
@@ -387,6 +416,33 @@ fn errors_of_reveals() {
             ),
         ],
     );
+}
+
+#[test]
+fn under_425_commits_and_reveals_have_other_errors() {
+    use CallError::*;
+    let legal = || row(&[3, 4], &[1, 2], 7);
+    let table: [(Setup, _, _, _); 8] = [
+        (|_| {}, "//nobody", commit(0, Hash::ZERO), CommitRevealDisabled),
+        (|_| {}, "//nobody", timelocked(1, &[0; 5_001], 3), CommitTooLong),
+        (|_| {}, "//nobody", timelocked(0, &[], 3), CommitRevealDisabled),
+        (hidden, "//nobody", timelocked(0, &[], 3), IncorrectCommitRevealVersion),
+        (hidden, "//nobody", timelocked(0, &[], 4), HotKeyNotRegisteredInSubNet),
+        (
+            |_| {},
+            "//val-b",
+            Call::RevealWeights { netuid: 9, mechanism: 0, reveal: legal() },
+            NoWeightsCommitFound,
+        ),
+        (hidden, "//val-b", reveal(16, legal()), NoWeightsCommitFound),
+        (hidden, "//val-b", batch(&[]), NoWeightsCommitFound),
+    ];
+    let base = chain_of(425).state;
+    for (index, (setup, signer, failing, error)) in table.into_iter().enumerate() {
+        let mut state = Overlay::new(&base);
+        setup(&mut state);
+        assert_eq!(call(&mut state, NOW, signer, &failing), Err(error), "row {index}");
+    }
 }
 
 #[test]
@@ -480,7 +536,8 @@ fn a_batch_reveals_all_its_commits_or_none() {
     }
     let mut state = Overlay::new(&base);
     hidden(&mut state);
-    assert_eq!(call(&mut state, NOW, "//val-b", &batch(&[])), Err(CallError::NoWeightsCommitFound));
+    assert_eq!(call(&mut state, NOW, "//val-b", &batch(&[])), Err(CallError::InvalidBatchLength));
+    assert_eq!(call(&mut state, NOW, "//val-b", &batch(&[&rows[0]])), Err(CallError::NoWeightsCommitFound));
 }
 
 #[test]
@@ -523,11 +580,26 @@ fn an_open_commit_masks_later_registrations() {
     assert_eq!(oldest(&state), None);
 }
 
-/// The commit moves to the new hotkey, but can no longer be revealed. Its hash covers the old hotkey, and the swap
-/// cannot recompute the hash without knowing the weights (peripherals.md section 3).
 #[test]
-fn commits_move_with_a_swapped_hotkey() {
+fn a_hotkey_swap_deletes_the_commits() {
     let base = dev_state();
+    let mut state = Overlay::new(&base);
+    hidden(&mut state);
+    committed(&mut state, &row(&[3], &[1], 7));
+    let swap = Call::SwapHotkey { hotkey: account("//val-b"), new_hotkey: account("//new"), netuid: Some(1) };
+    call(&mut state, NOW, "//Ferdie", &swap).expect("works");
+    assert!(commits::by_hash(&state, 1, &account("//new")).is_empty());
+    assert!(commits::by_hash(&state, 1, &account("//val-b")).is_empty());
+    at_epoch(&mut state, 6);
+    let revealed = call(&mut state, NOW, "//new", &reveal(0, row(&[3], &[1], 7)));
+    assert_eq!(revealed, Err(CallError::NoWeightsCommitFound));
+}
+
+/// The commit moves to the new hotkey, but can no longer be revealed. Its hash covers the old hotkey, and the swap
+/// cannot recompute the hash without knowing the weights.
+#[test]
+fn under_495_commits_move_with_a_swapped_hotkey() {
+    let base = chain_of(495).state;
     let mut state = Overlay::new(&base);
     hidden(&mut state);
     committed(&mut state, &row(&[3], &[1], 7));

@@ -610,7 +610,7 @@ fn a_double_signer_pays_the_fine_of_the_genesis() {
         let stake =
             |chain: &MemoryChain| stakes::stake(&chain.state, ROOT, &account("//Dave"), &account("//Dave"));
         let free = |chain: &MemoryChain| accounts::balance(&chain.state, &account("//Dave"));
-        let (staked, held, issued) = (stake(&chain), free(&chain), issuance::issuance(&chain.state).total);
+        let (staked, held, in_accounts) = (stake(&chain), free(&chain), issuance::in_accounts(&chain.state));
         let evidence = double_vote(&chain, "//Dave", 1);
         let (_, outcome) = accuse(&mut chain, vec![evidence]);
         let Some(Event::AuthorityJailed(AuthorityJailed { burned, .. })) = outcome.events.first() else {
@@ -618,12 +618,12 @@ fn a_double_signer_pays_the_fine_of_the_genesis() {
         };
         let of_stake = burned.saturating_sub(Tao::whole(7));
         assert!((expected..=expected + 1).contains(&(of_stake.units() / 1_000_000_000)), "{mode} {burned}");
-        // The block's emission and automatic claims do not affect Dave's stake, so the whole change is the slash.
+        // The block's emission does not affect Dave's stake, so the whole change is the slash.
         assert_eq!(stake(&chain), staked.saturating_sub(Alpha::new(of_stake.units())));
         assert_eq!(free(&chain), held.saturating_sub(Tao::whole(7)));
         let minted = issuance::issuance(&chain.state).block_emission;
         assert!(
-            issuance::issuance(&chain.state).total <= issued.saturating_add(minted).saturating_sub(*burned)
+            issuance::in_accounts(&chain.state) <= in_accounts.saturating_add(minted).saturating_sub(*burned)
         );
     }
 }

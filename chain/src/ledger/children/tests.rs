@@ -3,7 +3,7 @@
 use super::*;
 use crate::{
     state::MemoryState,
-    testing::{account, dev_state},
+    testing::{account, chain_of, dev_state},
 };
 use std::assert_matches;
 
@@ -104,8 +104,21 @@ fn before_the_start_children_are_set_at_once() {
 }
 
 #[test]
-fn after_the_start_children_wait_for_their_cool_down() {
+fn after_the_start_children_wait_for_one_tempo() {
     let base = dev_state();
+    let mut state = started(&base, true);
+    let due = 7 + u64::from(params::subnet(&state, NETUID).tempo);
+    request(&mut state, NETUID, &account("//p"), links(&[(1, "//a")]), 7).expect("room");
+    assert_eq!(pending(&state, NETUID, &account("//p")).map(|pending| pending.cool_down), Some(due));
+    assert_eq!(grant_requests(&mut state, NETUID, due - 1), []);
+    assert_eq!(grant_requests(&mut state, NETUID, due).len(), 1);
+    assert_eq!(children(&state, NETUID, &account("//p")), links(&[(1, "//a")]));
+    assert_eq!(pending(&state, NETUID, &account("//p")), None);
+}
+
+#[test]
+fn under_495_children_wait_for_more_than_the_whole_cool_down() {
+    let base = chain_of(495).state;
     let mut state = started(&base, true);
     let due = 7 + params::network(&state).pending_childkey_cooldown;
     request(&mut state, NETUID, &account("//p"), links(&[(1, "//a")]), 7).expect("room");
@@ -130,8 +143,8 @@ fn inconsistent_requests_are_dropped() {
 }
 
 #[test]
-fn requests_end_below_the_stake_threshold() {
-    let base = dev_state();
+fn under_425_requests_end_below_the_stake_threshold() {
+    let base = chain_of(425).state;
     let mut state = started(&base, true);
     let hotkey = account("//p");
     stakes::increase(&mut state, ROOT, &hotkey, &account("//Eve"), Alpha::new(1_000));
@@ -154,8 +167,8 @@ fn a_hotkey_that_is_replaced_hands_everything_over() {
     set(&mut state, NETUID, &old, links(&[(1, "//a")]));
     request(&mut state, NETUID, &old, links(&[(2, "//b")]), 5).expect("room");
     set_take(&mut state, NETUID, &old, 9);
-    assert_eq!(rename(&mut state, NETUID, &old, &account("//a"), true), Err(CallError::InvalidChild));
-    assert_eq!(rename(&mut state, NETUID, &old, &new, true), Ok(()));
+    assert_eq!(rename(&mut state, NETUID, &old, &account("//a"), false), Err(CallError::InvalidChild));
+    assert_eq!(rename(&mut state, NETUID, &old, &new, false), Ok(()));
     assert_eq!(children(&state, NETUID, &new), links(&[(1, "//a")]));
     assert_eq!(children(&state, NETUID, &account("//parent")), vec![(HALF, new)]);
     assert_eq!(parents(&state, NETUID, &account("//a")), vec![(1, new)]);
@@ -170,14 +183,39 @@ fn requests_for_children_follow_a_swapped_hotkey() {
     let mut state = started(&base, true);
     let (old, new, parent) = (account("//old"), account("//new"), account("//parent"));
     request(&mut state, NETUID, &parent, vec![(HALF, old), (1, account("//a"))], 5).expect("room");
+    assert_eq!(rename(&mut state, NETUID, &old, &new, false), Ok(()));
+    let asked = pending(&state, NETUID, &parent).map(|pending| pending.children);
+    assert_eq!(asked, Some(vec![(1, account("//a")), (HALF, new)]), "the renamed child comes last");
+}
+
+#[test]
+fn under_495_a_swapped_child_keeps_its_place_in_a_request() {
+    let base = chain_of(495).state;
+    let mut state = started(&base, true);
+    let (old, new, parent) = (account("//old"), account("//new"), account("//parent"));
+    request(&mut state, NETUID, &parent, vec![(HALF, old), (1, account("//a"))], 5).expect("room");
     assert_eq!(rename(&mut state, NETUID, &old, &new, true), Ok(()));
     let asked = pending(&state, NETUID, &parent).map(|pending| pending.children);
     assert_eq!(asked, Some(vec![(HALF, new), (1, account("//a"))]));
 }
 
 #[test]
-fn parents_cannot_prevent_a_swap() {
+fn a_request_that_names_a_parent_prevents_a_swap_until_it_is_withdrawn() {
     let base = dev_state();
+    let mut state = started(&base, true);
+    let (old, new, stranger) = (account("//old"), account("//new"), account("//stranger"));
+    request(&mut state, NETUID, &old, vec![(1, stranger)], 5).expect("room");
+    set(&mut state, NETUID, &stranger, vec![(1, old)]);
+    let refused = state.attempt(|state| rename(state, NETUID, &old, &new, false));
+    assert_eq!(refused, Err(CallError::ChildParentInconsistency));
+    request(&mut state, NETUID, &old, Vec::new(), 5).expect("room");
+    assert_eq!(rename(&mut state, NETUID, &old, &new, false), Ok(()));
+    assert_eq!(parents(&state, NETUID, &new), vec![(1, stranger)]);
+}
+
+#[test]
+fn under_495_parents_cannot_prevent_a_swap() {
+    let base = chain_of(495).state;
     let mut state = started(&base, true);
     let (old, new, stranger) = (account("//old"), account("//new"), account("//stranger"));
     request(&mut state, NETUID, &old, vec![(1, stranger)], 5).expect("room");
@@ -219,8 +257,8 @@ fn crowd(state: &mut Overlay<'_>, count: usize) -> Vec<AccountId> {
 }
 
 #[test]
-fn a_full_list_of_parents_replaces_the_least_stake() {
-    let base = dev_state();
+fn under_425_a_full_list_of_parents_replaces_the_least_stake() {
+    let base = chain_of(425).state;
     let mut state = Overlay::new(&base);
     let (child, other) = (account("//child"), account("//a"));
     let crowd = crowd(&mut state, MAX_PARENTS);
@@ -254,5 +292,5 @@ fn a_full_list_of_requests_replaces_the_least_stake() {
     assert!(request(&mut state, NETUID, &rich, wish(), 1).is_ok());
     assert_eq!(pending(&state, NETUID, &crowd[0]), None);
     grant_requests(&mut state, NETUID, u64::MAX);
-    assert_eq!(parents(&state, NETUID, &account("//a")).len(), MAX_PARENTS);
+    assert_eq!(parents(&state, NETUID, &account("//a")).len(), MAX_LASTING_PARENTS);
 }

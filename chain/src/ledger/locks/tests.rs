@@ -5,7 +5,7 @@ use crate::{
     ledger::subnets::Subnet,
     params::NetworkParams,
     state::MemoryState,
-    testing::{account, dev_state},
+    testing::{account, chain_of, dev_state},
 };
 use taonet_subnets::locks::DEFAULT_TIME_CONSTANT as TAU;
 
@@ -59,8 +59,21 @@ fn a_lock_cannot_exceed_the_stake_and_has_one_hotkey() {
 }
 
 #[test]
-fn a_roll_lowers_the_sum_without_rolling_it() {
+fn a_roll_rolls_the_whole_sum() {
     let base = dev_state();
+    let mut state = with_stake(&base);
+    add_lock(&mut state, "//Eve", "//val-b", 500_000, 1);
+    add_lock(&mut state, "//Ferdie", "//val-b", 500_000, 1);
+    roll(&mut state, NETUID, &account("//Eve"), 1 + TAU);
+    // After one time constant, Eve's mass and conviction are both `500_000 / e`. Those of the sum are
+    // `1_000_000 / e`.
+    assert_eq!(held(&state, "//Eve"), Some((183_939, 183_939)));
+    assert_eq!(summed(&state, "//val-b", false), Some((367_879, 367_879, 1 + TAU)));
+}
+
+#[test]
+fn under_495_a_roll_lowers_the_sum_without_rolling_it() {
+    let base = chain_of(495).state;
     let mut state = with_stake(&base);
     add_lock(&mut state, "//Eve", "//val-b", 500_000, 1);
     add_lock(&mut state, "//Ferdie", "//val-b", 500_000, 1);
@@ -84,8 +97,8 @@ fn conviction(state: &Overlay<'_>, now: u64) -> u64 {
 }
 
 #[test]
-fn a_small_lock_erases_the_conviction_of_others_unless_sums_are_exact() {
-    let base = dev_state();
+fn under_495_a_small_lock_erases_the_conviction_of_others_unless_sums_are_exact() {
+    let base = chain_of(495).state;
     let left = [false, true].map(|exact| {
         let mut state = with_sums(&base, exact);
         add_lock(&mut state, "//Eve", "//val-b", 1_000_000, 1);
@@ -97,30 +110,38 @@ fn a_small_lock_erases_the_conviction_of_others_unless_sums_are_exact() {
 }
 
 #[test]
-fn the_same_alpha_gives_conviction_repeatedly_unless_sums_are_exact() {
-    let base = dev_state();
-    let reached = [false, true].map(|exact| {
-        let mut state = with_sums(&base, exact);
-        let (val, mut now) = (account("//val-b"), 1);
-        add_lock(&mut state, "//Ferdie", "//val-b", 10_000, now);
-        // Each holder locks the stake, waits until most of it has unlocked, and passes the unlocked part to the next
-        // holder.
-        for (holder, next) in [("//Eve", "//a"), ("//a", "//b"), ("//b", "//c")] {
-            let amount = stakes::stake(&state, NETUID, &val, &account(holder));
-            add_lock(&mut state, holder, "//val-b", amount.units(), now);
-            for _ in 0..40 {
-                now += TAU / 20;
-                roll(&mut state, NETUID, &account("//Ferdie"), now);
-            }
-            let free = available(&state, NETUID, &account(holder), now);
-            transfer(&mut state, NETUID, &account(holder), &account(next), None, free, now)
-                .expect("not locked");
-            stakes::decrease(&mut state, NETUID, &val, &account(holder), free);
-            stakes::increase(&mut state, NETUID, &val, &account(next), free);
-        }
-        conviction(&state, now + TAU)
-    });
+fn the_same_alpha_gives_conviction_only_once() {
+    // A decaying lock peaks at `mass / e`.
+    let reached = conviction_of_passed_on_stake(with_stake(&dev_state()));
+    assert!(reached < 368_000, "{reached}");
+}
+
+#[test]
+fn under_495_the_same_alpha_gives_conviction_repeatedly_unless_sums_are_exact() {
+    let base = chain_of(495).state;
+    let reached = [false, true].map(|exact| conviction_of_passed_on_stake(with_sums(&base, exact)));
     assert!(reached[0] > 800_000 && reached[1] < 368_000, "{reached:?}");
+}
+
+/// The conviction of `//val-b` after three coldkeys have locked the stake of `//Eve` in turn.
+fn conviction_of_passed_on_stake(mut state: Overlay<'_>) -> u64 {
+    let (val, mut now) = (account("//val-b"), 1);
+    add_lock(&mut state, "//Ferdie", "//val-b", 10_000, now);
+    // Each holder locks the stake, waits until most of it has unlocked, and passes the unlocked part to the next
+    // holder.
+    for (holder, next) in [("//Eve", "//a"), ("//a", "//b"), ("//b", "//c")] {
+        let amount = stakes::stake(&state, NETUID, &val, &account(holder));
+        add_lock(&mut state, holder, "//val-b", amount.units(), now);
+        for _ in 0..40 {
+            now += TAU / 20;
+            roll(&mut state, NETUID, &account("//Ferdie"), now);
+        }
+        let free = available(&state, NETUID, &account(holder), now);
+        transfer(&mut state, NETUID, &account(holder), &account(next), None, free, now).expect("not locked");
+        stakes::decrease(&mut state, NETUID, &val, &account(holder), free);
+        stakes::increase(&mut state, NETUID, &val, &account(next), free);
+    }
+    conviction(&state, now + TAU)
 }
 
 #[test]
@@ -143,8 +164,19 @@ fn two_locks_become_one_for_the_hotkey_of_the_larger() {
 }
 
 #[test]
-fn a_roll_that_lowers_nothing_rolls_the_sum() {
+fn a_perpetual_lock_and_its_sum_mature_without_decay() {
     let base = dev_state();
+    let mut state = with_stake(&base);
+    set_perpetual(&mut state, NETUID, &account("//Eve"), true, 1);
+    add_lock(&mut state, "//Eve", "//val-b", 500_000, 1);
+    roll(&mut state, NETUID, &account("//Eve"), 1 + TAU);
+    assert_eq!(held(&state, "//Eve"), Some((500_000, 316_060)));
+    assert_eq!(summed(&state, "//val-b", true), Some((500_000, 316_060, 1 + TAU)));
+}
+
+#[test]
+fn under_495_a_roll_that_lowers_nothing_rolls_the_sum() {
+    let base = chain_of(495).state;
     let mut state = with_stake(&base);
     set_perpetual(&mut state, NETUID, &account("//Eve"), true, 1);
     add_lock(&mut state, "//Eve", "//val-b", 500_000, 1);
@@ -225,10 +257,8 @@ fn swapped_keys_hand_their_locks_over() {
     let (eve, new) = (account("//Eve"), account("//new"));
     set_perpetual(&mut state, NETUID, &eve, true, 1);
     add_lock(&mut state, "//Eve", "//val-b", 500_000, 1);
-    // Only a successor with hotkeys must consent.
+    // Not even a successor with hotkeys must accept locked alpha.
     crate::ledger::stakes::own(&mut state, &account("//other"), &new);
-    assert_eq!(swap_coldkey(&mut state, &eve, &new, 1), Err(CallError::AccountRejectsLockedAlpha));
-    set_accepts_locked_alpha(&mut state, &new, true);
     assert_eq!(swap_coldkey(&mut state, &eve, &new, 1), Ok(()));
     assert_eq!((held(&state, "//Eve"), held(&state, "//new")), (None, Some((500_000, 0))));
     assert!(is_perpetual(&state, NETUID, &new) && !is_perpetual(&state, NETUID, &eve));
@@ -236,6 +266,19 @@ fn swapped_keys_hand_their_locks_over() {
     assert_eq!(lock(&state, NETUID, &new).map(|(hotkey, _)| hotkey), Some(account("//hot")));
     assert_eq!(summed(&state, "//val-b", true), None);
     assert_eq!(summed(&state, "//hot", true), Some((500_000, 0, 1)));
+}
+
+#[test]
+fn under_495_a_successor_with_hotkeys_must_accept_the_locks() {
+    let base = chain_of(495).state;
+    let mut state = with_stake(&base);
+    let (eve, new) = (account("//Eve"), account("//new"));
+    add_lock(&mut state, "//Eve", "//val-b", 500_000, 1);
+    stakes::own(&mut state, &account("//other"), &new);
+    assert_eq!(swap_coldkey(&mut state, &eve, &new, 1), Err(CallError::AccountRejectsLockedAlpha));
+    set_accepts_locked_alpha(&mut state, &new, true);
+    assert_eq!(swap_coldkey(&mut state, &eve, &new, 1), Ok(()));
+    assert_eq!((held(&state, "//Eve"), held(&state, "//new")), (None, Some((500_000, 0))));
 }
 
 #[test]
@@ -271,8 +314,8 @@ fn a_dissolved_subnet_leaves_no_lock_behind() {
 }
 
 #[test]
-fn the_newest_runtime_has_exact_sums_and_no_tiny_locks() {
-    let base = crate::testing::chain().state;
+fn sums_are_exact_and_no_lock_is_tiny() {
+    let base = dev_state();
     let mut state = with_stake(&base);
     let (eve, val) = (account("//Eve"), account("//val-b"));
     assert_eq!(add(&mut state, NETUID, &eve, &val, alpha(99), 1), Err(CallError::AmountTooLow));
@@ -291,7 +334,7 @@ fn the_newest_runtime_has_exact_sums_and_no_tiny_locks() {
 
 #[test]
 fn locks_keep_the_conviction_that_they_had_for_a_former_owner_however_many_they_are() {
-    let base = crate::testing::chain().state;
+    let base = dev_state();
     let owner = owner_hotkey(&base, NETUID).expect("an owner hotkey");
     let successor = account("//val-b");
 

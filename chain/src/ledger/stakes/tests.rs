@@ -7,8 +7,9 @@ use super::{
 };
 use crate::{
     AccountId, Violation,
+    ledger::subnets::ROOT,
     state::{MemoryState, Overlay},
-    testing::dev_state,
+    testing::{chain_of, dev_state},
     violations,
 };
 use serde_json::Value;
@@ -21,9 +22,20 @@ const HOT: AccountId = AccountId([1; 32]);
 const A: AccountId = AccountId([2; 32]);
 const B: AccountId = AccountId([3; 32]);
 
+/// The state of a dev network without its stakes.
+fn without_stakes() -> MemoryState {
+    let mut base = dev_state();
+    let mut state = Overlay::new(&base);
+    forget_subnet(&mut state, ROOT);
+    forget_subnet(&mut state, 1);
+    let changes = state.into_changes();
+    base.apply(&changes);
+    base
+}
+
 #[test]
 fn the_first_owner_stays() {
-    let base = MemoryState::default();
+    let base = without_stakes();
     let mut state = Overlay::new(&base);
     own(&mut state, &HOT, &A);
     own(&mut state, &HOT, &B);
@@ -33,7 +45,7 @@ fn the_first_owner_stays() {
 
 #[test]
 fn the_example_of_the_specification() {
-    let base = MemoryState::default();
+    let base = without_stakes();
     let mut state = Overlay::new(&base);
     increase(&mut state, 1, &HOT, &A, Alpha::new(1_000_000_000));
     increase(&mut state, 1, &HOT, &B, Alpha::new(3_000_000_000));
@@ -47,7 +59,7 @@ fn the_example_of_the_specification() {
 
 #[test]
 fn amounts_out_of_range_change_nothing() {
-    let base = MemoryState::default();
+    let base = without_stakes();
     let mut state = Overlay::new(&base);
     increase(&mut state, 1, &HOT, &A, Alpha::ZERO);
     decrease(&mut state, 1, &HOT, &A, Alpha::new(1));
@@ -62,7 +74,7 @@ fn amounts_out_of_range_change_nothing() {
 
 #[test]
 fn an_empty_stake_is_not_stored() {
-    let base = MemoryState::default();
+    let base = without_stakes();
     let mut state = Overlay::new(&base);
     increase(&mut state, 1, &HOT, &A, Alpha::new(10));
     decrease(&mut state, 1, &HOT, &A, Alpha::new(10));
@@ -101,11 +113,11 @@ fn apply(state: &mut Overlay<'_>, step: &Value) {
 }
 
 #[test]
-fn share_pools_are_those_of_the_public_network() {
+fn under_425_share_pools_are_those_of_the_public_network() {
     let file: Value = serde_json::from_str(VECTORS).expect("valid JSON");
     let sequences = file["sequences"].as_array().expect("a list");
     assert!(!sequences.is_empty());
-    let base = MemoryState::default();
+    let base = chain_of(425).state;
     for sequence in sequences {
         let mut state = Overlay::new(&base);
         for step in sequence["steps"].as_array().expect("a list") {
@@ -125,7 +137,7 @@ fn share_pools_are_those_of_the_public_network() {
 
 #[test]
 fn a_dissolution_pays_holders_and_deletes_entries() {
-    let base = MemoryState::default();
+    let base = without_stakes();
     let mut state = Overlay::new(&base);
     let (full, empty, coldkey) = (AccountId([1; 32]), AccountId([2; 32]), AccountId([3; 32]));
     increase(&mut state, 1, &full, &coldkey, Alpha::new(1_000));
@@ -147,7 +159,7 @@ fn a_dissolution_pays_holders_and_deletes_entries() {
 
 #[test]
 fn shares_come_by_hotkey_then_coldkey_then_subnet() {
-    let base = MemoryState::default();
+    let base = without_stakes();
     let mut state = Overlay::new(&base);
     let [low, high] = [1, 2].map(|byte| AccountId([byte; 32]));
     let places = [(low, low, 7), (low, high, 3), (high, low, 0), (high, low, 1)];

@@ -4,20 +4,20 @@ use crate::{
     Call, CallError, Event, Genesis,
     genesis::{DEV_VALIDATORS, GenesisSubnet, Spelled},
     ledger::{
-        added_params, emission, epochs, params,
+        accounts, added_params, emission, epochs, params,
         subnets::{self, Pending},
     },
     memory::MemoryChain,
     params::{ParamId, revisions::Revision, runtimes::Runtime},
     state::{MemoryState, Overlay, StateRead},
-    step::step,
+    step::{StepEvent, observer::Payment, payout, step},
     testing::{account, block, call, chain_of, dev_genesis, dev_state, genesis_of, under},
     violations,
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
     emission::split::{Split, WHOLE, part_of_whole},
-    fixed::{I96F32, U64F64, U96F32},
+    fixed::{I96F32, U64F64},
 };
 
 const OWNER: &str = "//Alice";
@@ -200,23 +200,60 @@ fn a_block_is_divided_by_the_split() {
     assert_eq!(emission::owner_cut_accrued(&state, 1), Some(Alpha::new(41 * owner.units())));
 }
 
-/// The budgets are those of subtensor's tests in `emission_weights.rs`, at commit 3106b7b5.
+/// The budgets of miners and validators in subtensor's tests in `emission_weights.rs`, at commit 3106b7b5.
+const BUDGETS: [(u64, u64); 9] = [
+    (133_199_999_640, 108_000_000_000),
+    (180_000_000_000, 144_000_000_000),
+    (122_399_999_640, 118_800_000_000),
+    (230_399_999_640, 64_800_000_000),
+    (180_000_000_000, 180_000_000_000),
+    (118_800_000_000, 180_000_000_000),
+    (1, 1),
+    (0, 1_000_000),
+    (0, 0),
+];
+
 #[test]
-fn miners_get_their_budget_from_yuma() {
-    let budgets = [
-        (133_199_999_640, 108_000_000_000),
-        (180_000_000_000, 144_000_000_000),
-        (122_399_999_640, 118_800_000_000),
-        (230_399_999_640, 64_800_000_000),
-        (180_000_000_000, 180_000_000_000),
-        (118_800_000_000, 180_000_000_000),
-        (1, 1),
-        (0, 1_000_000),
-        (0, 0),
-    ];
+fn miners_get_their_budget_and_validators_the_rest() {
     for (yuma3, has_weights) in [("false", false), ("false", true), ("true", false), ("true", true)] {
         let base = start(&of_subnet(&[("yuma3_enabled", yuma3), ("split_owner", "0")]));
-        for (miners, validators) in budgets {
+        for (miners, validators) in BUDGETS {
+            let mut state = Overlay::new(&base);
+            if has_weights {
+                set_weights(&mut state);
+            }
+            let pending = Pending {
+                server: Alpha::new(miners),
+                validator: Alpha::new(validators),
+                ..Pending::default()
+            };
+            let mut notes = Vec::<StepEvent>::new();
+            epochs::with_budgets(&mut state, 1, &pending, |state| {
+                payout::run(state, 1, pending, 2, &epochs::run, &mut notes)
+            });
+            let (mut mined, mut validated) = (0, 0);
+            for note in notes {
+                match note {
+                    StepEvent::Paid { payment: Payment::Incentive, amount, .. } => mined += amount.units(),
+                    StepEvent::Earned { dividends, .. } => validated += dividends.alpha.to_u64(),
+                    _ => {}
+                }
+            }
+            let (budget, rest) = if has_weights { (miners, validators) } else { (0, miners + validators) };
+            // Of an emission of two units, every dividend rounds down to 0, and so the rest is recycled.
+            let rest = if miners + validators > 2 { rest } else { 0 };
+            assert_eq!((mined, validated), (budget, rest), "yuma3: {yuma3}");
+        }
+    }
+}
+
+#[test]
+fn under_495_the_dividends_of_an_epoch_add_up_to_their_budget_too() {
+    for (yuma3, has_weights) in [("false", false), ("false", true), ("true", false), ("true", true)] {
+        let base = start(
+            &of_subnet(&[("yuma3_enabled", yuma3), ("split_owner", "0")]).with_runtime(Runtime::up_to(495)),
+        );
+        for (miners, validators) in BUDGETS {
             let mut state = Overlay::new(&base);
             if has_weights {
                 set_weights(&mut state);
@@ -279,24 +316,34 @@ fn a_pool_without_an_injection_is_reweighed() {
 }
 
 #[test]
-fn all_cuts_of_the_owner_count_against_the_refund() {
+fn an_owner_whose_cuts_are_worth_its_lock_gets_no_refund() {
     let base = dev_state();
-    let refund = |cut: u64| {
-        let mut state = Overlay::new(&base);
-        call(&mut state, 5, "//Eve", &Call::RegisterNetwork { hotkey: account("//new") }).expect("created");
-        call(&mut state, 5, OWNER, &set(None, ParamId::network_registration_start_block, 6)).expect("set");
-        emission::count_owner_cut(&mut state, 2, Alpha::new(cut));
-        let price: U96F32 = subnet(&state, 2).pool.price().convert();
-        let balance =
-            |state: &Overlay<'_>| crate::ledger::accounts::balance(state, &account("//Eve")).units();
-        let (before, locked) =
-            (balance(&state), subnets::subnet(&state, 2).expect("the subnet").locked.units());
-        call(&mut state, 6, OWNER, &Call::DissolveNetwork { netuid: 2 }).expect("dissolved");
-        assert_eq!(violations(&state), []);
-        (balance(&state) - before, locked - U96F32::from_int(cut).mul(price).to_u64())
-    };
-    let (got, expected) = refund(3_000_000);
-    assert!(got == expected && got < refund(0).0, "{got} is not {expected}");
+    // The lock is 100 TAO, or 80 alpha. While anything of it is left, the owner gets the whole pot, except for the
+    // existential deposit (registration.md section 9).
+    for (cuts, expected) in [([40, 39], Tao::new(99_999_999_500)), ([40, 40], Tao::ZERO)] {
+        assert_eq!(refund(&base, &cuts.map(Alpha::whole)), expected, "{cuts:?}");
+    }
+}
+
+#[test]
+fn under_495_all_cuts_of_the_owner_are_deducted_from_the_refund() {
+    let got = refund(&chain_of(495).state, &[Alpha::new(1_000_000), Alpha::new(2_000_000)]);
+    assert_eq!(got, Tao::whole(100).saturating_sub(Tao::new(3_750_000)));
+}
+
+/// What an owner from before open registration gets back after these cuts. Its subnet has no stakers, and a price of
+/// 1.25.
+fn refund(base: &MemoryState, cuts: &[Alpha]) -> Tao {
+    let mut state = Overlay::new(base);
+    call(&mut state, 5, "//Eve", &Call::RegisterNetwork { hotkey: account("//new") }).expect("created");
+    call(&mut state, 5, OWNER, &set(None, ParamId::network_registration_start_block, 6)).expect("set");
+    for cut in cuts {
+        emission::count_owner_cut(&mut state, 2, *cut);
+    }
+    let before = accounts::balance(&state, &account("//Eve"));
+    call(&mut state, 6, OWNER, &Call::DissolveNetwork { netuid: 2 }).expect("dissolved");
+    assert_eq!(violations(&state), []);
+    accounts::balance(&state, &account("//Eve")).saturating_sub(before)
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A block's TAO under runtime 608: the shares, the tax and the burned TAO.
+//! A block's TAO: the shares, the tax and the burned TAO.
 
 use crate::{
     Call, Event, Genesis,

@@ -11,12 +11,12 @@ use crate::{
         locks, neurons, params, stakes, subnets,
     },
     memory::MemoryChain,
-    old_rules::dividends::{Shared, share},
-    params::Param,
+    old_rules,
+    params::{Param, runtimes::Runtime},
     query,
     state::Overlay,
     step::{StepEvent, epochs::change_owner},
-    testing::{account, body, chain, change, dev_state, key, signed},
+    testing::{account, body, chain, chain_of, change, dev_state, key, signed},
 };
 use taonet_subnets::{amount::Alpha, fixed::U64F64, yuma::submission::WeightsPayload};
 
@@ -252,7 +252,7 @@ fn other_nodes_get_the_same_result_and_reject_a_false_secret() {
 fn a_free_commit_that_would_fail_does_not_enter() {
     let chain = hidden();
     let table = [
-        (commit_bytes(0, vec![0; 5_001], 20), "CommitTooLong"),
+        (commit_bytes(0, vec![0; 5_001], 20), "CommitPayloadTooLarge"),
         (commit_bytes(1, vec![0; 100], 20), "MechanismDoesNotExist"),
         (
             Call::CommitTimelockedWeights { netuid: 1, mechanism: 0, commit: vec![], round: 20, version: 3 },
@@ -335,20 +335,34 @@ fn a_winner_without_a_slot_gets_one() {
 
 /// Shares a dividend of 4,000 that `//child` earned. `//child` belongs to `owner` and has a stake of 1,000. `//parent`
 /// belongs to `//Eve` and lends its whole stake of 3,000 to the child. Returns the parent's part, the child's part, and
-/// the recycled part.
-fn shared(owner: &str, change: impl FnOnce(&mut Overlay<'_>)) -> (u64, u64, u64) {
-    let base = dev_state();
-    let mut state = Overlay::new(&base);
-    for (hotkey, coldkey, amount) in [("//parent", "//Eve", 3_000), ("//child", owner, 1_000)] {
-        stakes::own(&mut state, &account(hotkey), &account(coldkey));
-        stakes::increase(&mut state, NETUID, &account(hotkey), &account(coldkey), Alpha::new(amount));
+/// the recycled part, on which all runtimes must agree.
+fn shared(owner: &str, change: fn(&mut Overlay<'_>)) -> (u64, u64, u64) {
+    fn epoch(_: &mut Overlay<'_>, _: u16, _: u64, _: Alpha) -> Vec<Earnings> {
+        vec![Earnings { hotkey: account("//child"), incentive: Alpha::ZERO, dividend: 4_000 }]
     }
-    children::set(&mut state, NETUID, &account("//parent"), vec![(u64::MAX, account("//child"))]);
-    change(&mut state);
-    let earned = Earnings { hotkey: account("//child"), incentive: Alpha::ZERO, dividend: 4_000 };
-    let Shared { by_hotkey, recycled, .. } = share(&state, NETUID, &[earned], &mut ());
-    let of = |hotkey: &str| by_hotkey.get(&account(hotkey)).copied().unwrap_or_default();
-    (of("//parent"), of("//child"), recycled.units())
+
+    let parts = Vec::from_iter(Runtime::ALL.iter().map(|runtime| {
+        let base = chain_of(runtime.number.into()).state;
+        let mut state = Overlay::new(&base);
+        for (hotkey, coldkey, amount) in [("//parent", "//Eve", 3_000), ("//child", owner, 1_000)] {
+            stakes::own(&mut state, &account(hotkey), &account(coldkey));
+            stakes::increase(&mut state, NETUID, &account(hotkey), &account(coldkey), Alpha::new(amount));
+        }
+        children::set(&mut state, NETUID, &account("//parent"), vec![(u64::MAX, account("//child"))]);
+        change(&mut state);
+
+        let mut notes = Vec::<StepEvent>::new();
+        crate::step::payout::run(&mut state, NETUID, subnets::Pending::default(), 20, &epoch, &mut notes);
+        let parts = notes.into_iter().find_map(|note| match note {
+            StepEvent::Shared { parents, kept, recycled, .. } => {
+                Some((parents[0].1.units(), kept.units(), recycled.units()))
+            }
+            _ => None,
+        });
+        parts.expect("the child shares its dividend")
+    }));
+    assert!(parts.iter().all(|other| *other == parts[0]), "{parts:?}");
+    parts[0]
 }
 
 /// Sets the child's take to 10 %.
@@ -379,13 +393,13 @@ fn burned_dividends_are_recycled() {
 }
 
 #[test]
-fn parents_of_a_child_without_dividends_are_listed_with_zero() {
-    let base = dev_state();
+fn under_495_parents_of_a_child_without_dividends_are_listed_with_zero() {
+    let base = chain_of(495).state;
     let mut state = Overlay::new(&base);
     children::set(&mut state, NETUID, &account("//parent"), vec![(u64::MAX, account("//child"))]);
     let earned = Earnings { hotkey: account("//child"), incentive: Alpha::ZERO, dividend: 0 };
     let mut notes = Vec::<StepEvent>::new();
-    let shared = share(&state, NETUID, &[earned], &mut notes);
+    let shared = old_rules::dividends::share(&state, NETUID, &[earned], &mut notes);
     assert_eq!(shared.by_hotkey.into_values().collect::<Vec<_>>(), [0, 0]);
     assert!(notes.is_empty(), "the child has shared nothing");
 }

@@ -20,7 +20,7 @@ use crate::{
     memory::MemoryChain,
     params::{ParamId, revisions::Revision},
     query,
-    testing::{account, chain, chain_of_revision, change, extrinsic, signed},
+    testing::{account, chain, chain_of, chain_of_revision, change, extrinsic, signed},
     violations,
 };
 use std::assert_matches;
@@ -317,11 +317,11 @@ fn a_timelock_follows_its_commitment() {
 fn fields_keep_their_kind_except_in_the_extrinsics_of_earlier_releases() {
     let call = ([18u8, 0], NETUID, BoundedVec(vec![Data::None, Data::BigRaw(vec![7])])).encode();
     let batch = [([11u8, 2], 4u8).encode(), call.clone()].concat();
-    for (version, fields) in [
-        (5, vec![Field::Raw(Vec::new()), Field::Raw(vec![7])]),
-        (SPEC_VERSION, vec![Field::Empty, Field::BigRaw(vec![7])]),
+    for (chain, version, fields) in [
+        (chain_of(425), 5, vec![Field::Raw(Vec::new()), Field::Raw(vec![7])]),
+        (chain(), SPEC_VERSION, vec![Field::Empty, Field::BigRaw(vec![7])]),
     ] {
-        let decoded = |call: &[u8]| extrinsic(&chain(), "//m1", version, call).body.call;
+        let decoded = |call: &[u8]| extrinsic(&chain, "//m1", version, call).body.call;
         let calls = Vec::from_iter(Inner::new(publish(fields.clone())));
         assert_eq!(
             [decoded(&call), decoded(&batch)],
