@@ -5,7 +5,7 @@ use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 use std::hint::black_box;
 use taonet_chain::{
     Body, Call, DevOptions, Genesis, Keypair, Transaction, keys::DEV_ACCOUNTS, memory::MemoryChain,
-    params::revisions::Revision, state::tree::Tree,
+    state::tree::Tree,
 };
 use taonet_subnets::amount::Tao;
 

@@ -11,7 +11,6 @@ use taonet_chain::{
     AccountId, BlockContext, Call, Domain, Genesis, Hash, MainnetOptions, dispatch,
     genesis::{CopiedEmission, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamText},
     memory::MemoryChain,
-    params::revisions::Revision,
     state::{Changes, Overlay, StateRead, tree::Tree},
 };
 use taonet_subnets::amount::{Alpha, Tao};

@@ -2,14 +2,14 @@
 
 use super::{NOW, Row, SUBNETS, account, apply, block, genesis, row, stranger};
 use taonet_chain::{
-    Call, extrinsic::calls::xxhash_128, ledger::baskets, memory::MemoryChain, params::runtimes::Runtime,
-    state::MemoryState, state::Overlay, step,
+    Call, extrinsic::calls::xxhash_128, ledger::baskets, memory::MemoryChain, state::MemoryState,
+    state::Overlay, step,
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// The maximum number of subnets. The basket of `//val-b` has a holding on each, and root is full.
 pub(crate) fn crowded() -> MemoryState {
-    let mut genesis = genesis().with_runtime(Runtime::LATEST);
+    let mut genesis = genesis();
     let limits =
         [("immunity_period", 1), ("target_registrations", 100), ("max_registrations_per_block", 100)];
     genesis.root.params.extend(limits.map(|(name, value)| (name.to_owned(), value.into())));

@@ -5,7 +5,7 @@ use taonet_chain::{
     Call, DevOptions, Genesis, Hash,
     genesis::{GenesisNeuron, GenesisSubnet, ParamText},
     memory::MemoryChain,
-    params::{ParamId, revisions::Revision, runtimes::Runtime},
+    params::ParamId,
     state::{MemoryState, Overlay},
     step,
 };

@@ -1,12 +1,12 @@
 //! The calls that only runtime 608 has.
 
 use super::{NOW, Row, SUBNETS, account, apply, genesis, row, stranger};
-use taonet_chain::{Call, memory::MemoryChain, params::runtimes::Runtime, state::MemoryState};
+use taonet_chain::{Call, memory::MemoryChain, state::MemoryState};
 use taonet_subnets::amount::Tao;
 
 /// The maximum number of subnets. `//large` has as many stakes as an immediate swap can move.
 pub(crate) fn crowded() -> MemoryState {
-    let mut state = MemoryChain::new(&genesis().with_runtime(Runtime::LATEST)).expect("it builds").state;
+    let mut state = MemoryChain::new(&genesis()).expect("it builds").state;
     let large = account("//large");
     apply(&mut state, 1, &account("//Alice"), &Call::Transfer { to: large, amount: Tao::whole(2_000) });
 

@@ -28,7 +28,7 @@ use taonet_chain::{
         swaps::coldkey_hash,
     },
     memory::MemoryChain,
-    params::{Param, revisions::Revision},
+    params::{Param, runtimes::Runtime},
     roles::payments::ChannelView,
     state::{MemoryState, Overlay, StateRead},
     step,
@@ -91,7 +91,7 @@ pub(crate) fn prepared(crowded: &MemoryState, row: &Row) -> MemoryState {
 /// A dev network with the maximum number of subnets, each with root dividends. Subnet 1 has no free slot, and every
 /// list that a call reads is full or nearly full.
 pub(crate) fn crowded() -> MemoryState {
-    let mut state = MemoryChain::new(&genesis()).expect("it builds").state;
+    let mut state = MemoryChain::new(&genesis_of_425()).expect("it builds").state;
     // A second validator from which //Ferdie earns root dividends.
     let second = Call::AddStake { hotkey: account("//val-a"), netuid: 0, amount: Tao::whole(1_000) };
     apply(&mut state, 1, &account("//Ferdie"), &second);
@@ -157,6 +157,11 @@ fn nominate(state: &mut MemoryState) {
         let lock = Call::LockStake { hotkey, netuid: 1, amount: Alpha::new(1_000_000) };
         apply(state, NOW - 1, &coldkey, &lock);
     }
+}
+
+/// Runtime 425 allows the longest lists of hotkeys, parents and claims.
+fn genesis_of_425() -> Genesis {
+    genesis().with_runtime(Runtime::FIRST)
 }
 
 fn genesis() -> Genesis {
@@ -293,7 +298,8 @@ fn protection() -> Vec<Row> {
 fn channels() -> Vec<Row> {
     let (payer, payee, netuid, amount) = (account("//Eve"), account("//m1"), 1, Tao::whole(1));
     let channel = Channel { payer, payee, netuid };
-    let view = ChannelView::read(&MemoryChain::new(&genesis()).expect("it builds").state, 0, 0, channel);
+    let view =
+        ChannelView::read(&MemoryChain::new(&genesis_of_425()).expect("it builds").state, 0, 0, channel);
     let voucher = Box::new(view.pay(&Keypair::from_uri("//Eve").expect("a URI"), None, amount, b""));
     let fill = Call::Transfer { to: channel.account(), amount };
     vec![

@@ -23,7 +23,11 @@ use taonet_chain::{
     keys::DEV_ACCOUNTS,
     ledger::accounts,
     memory::MemoryChain,
-    params::{Param, revisions::Revision, runtimes::Runtime},
+    params::{
+        Param,
+        revisions::{Revision, RuntimeName},
+        runtimes::Runtime,
+    },
     state::{StateRead, tree::Proof},
     violations,
 };
@@ -79,7 +83,6 @@ fn transactions(genesis: Hash) -> Vec<Transaction> {
     (0..).zip(calls()).map(|(nonce, call)| Transaction::sign(&key(), body(nonce, call))).collect()
 }
 
-/// The dev genesis under the newest revision.
 fn dev_genesis() -> Genesis {
     Genesis::dev(DevOptions::default())
 }

@@ -8,7 +8,7 @@ use taonet_chain::{
     execute::movements,
     ledger::accounts,
     memory::MemoryChain,
-    params::{ParamId, revisions::Revision},
+    params::{ParamId, revisions::Revision, runtimes::Runtime},
     state::movements::Movement,
 };
 use taonet_subnets::amount::{Alpha, Tao};

@@ -8,7 +8,6 @@ use taonet_chain::{
     genesis::GenesisAccount,
     ledger::accounts,
     memory::MemoryChain,
-    params::revisions::Revision,
 };
 use taonet_subnets::amount::Tao;
 

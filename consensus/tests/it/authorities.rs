@@ -1,6 +1,5 @@
 //! Changes of authorities: by a command at any height, and by the elections of stake mode.
 
-use crate::calm;
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Authority, Body, Call, ConsensusMode, Keypair, Transaction,
@@ -15,7 +14,7 @@ use taonet_subnets::amount::Tao;
 
 /// Seven nodes, of which four are authorities at genesis.
 fn seven_nodes(seed: u64) -> Result<World, Violation> {
-    let mut world = World::new(calm(4).observers(3), seed)?;
+    let mut world = World::new(Options::calm(4).observers(3), seed)?;
     assert!(world.run_to_height(1, 5_000)?);
     Ok(world)
 }
@@ -67,7 +66,7 @@ fn the_next_proposer_is_removed() -> Result<(), Violation> {
 #[test]
 fn a_quorum_counts_power_and_not_members() -> Result<(), Violation> {
     // One authority has five eighths of the power. It has no quorum by itself, and neither do the other three together.
-    let mut world = World::new(calm(4).powers(&[5, 1, 1, 1]), 53)?;
+    let mut world = World::new(Options::calm(4).powers(&[5, 1, 1, 1]), 53)?;
     assert!(world.run_to_height(3, 10_000)?);
     world.crash(0);
     let stopped = world.highest() + 1;
@@ -95,7 +94,7 @@ fn account(uri: &str) -> AccountId {
 
 /// Four authorities and an observer, with short eras from the first block on.
 fn world(seed: u64) -> Result<World, Violation> {
-    let mut world = World::new(Options { observers: 1, ..calm(4) }, seed)?;
+    let mut world = World::new(Options { observers: 1, ..Options::calm(4) }, seed)?;
     let era_length = Param::by_name("era_length").expect("a parameter").id;
     let shorten = Call::SetParam { netuid: None, param: era_length, value: i128::from(ERA) };
     submit(&mut world, "//Alice", vec![shorten])?;

@@ -3,7 +3,7 @@
 //! Such a node may sign twice. The simulator still checks that all decide the same blocks, and that none takes its own
 //! past for another node.
 
-use crate::{calm, rejoin::LONG_MS};
+use crate::rejoin::LONG_MS;
 use taonet_netsim::{Link, Options, Random, Violation, World};
 
 fn with_secret_keys(options: Options, seed: u64) -> Result<World, Violation> {
@@ -38,7 +38,8 @@ fn all_vote_again(world: &mut World) -> Result<bool, Violation> {
 fn a_restored_node_ends_a_stall_while_another_is_off() -> Result<(), Violation> {
     for seed in 0..12 {
         // With a short history, the node needs a snapshot.
-        let mut world = with_secret_keys(calm(4).history(if seed % 3 == 0 { 2 } else { 100 }), seed)?;
+        let mut world =
+            with_secret_keys(Options::calm(4).history(if seed % 3 == 0 { 2 } else { 100 }), seed)?;
         world.back_up(2);
         world.crash(3);
         world.run_for(Random::new(seed).below(6_000))?;
@@ -54,7 +55,7 @@ fn a_restored_node_ends_a_stall_while_another_is_off() -> Result<(), Violation> 
 fn exhaustive_all_nodes_go_on_from_the_newest_of_their_backups() -> Result<(), Violation> {
     for seed in 0..12 {
         let mut random = Random::new(seed);
-        let mut world = with_secret_keys(calm(2 + (seed % 6) as u16), seed)?;
+        let mut world = with_secret_keys(Options::calm(2 + (seed % 6) as u16), seed)?;
         for node in 0..world.len() {
             world.run_for(random.between(600, 1_500))?;
             world.back_up(node);
@@ -70,7 +71,7 @@ fn exhaustive_all_nodes_go_on_from_the_newest_of_their_backups() -> Result<(), V
 #[test]
 fn a_restored_node_with_one_peer_votes_again_and_is_not_punished() -> Result<(), Violation> {
     for seed in 0..6 {
-        let mut world = with_secret_keys(calm(4).gossip(true), seed)?;
+        let mut world = with_secret_keys(Options::calm(4).gossip(true), seed)?;
         world.back_up(3);
         world.run_for(Random::new(seed).between(2_000, 4_000))?;
         world.rewire_all(|from, to| matches!((from, to), (3, 1 | 2) | (1 | 2, 3)))?;
@@ -84,7 +85,7 @@ fn a_restored_node_with_one_peer_votes_again_and_is_not_punished() -> Result<(),
 
 #[test]
 fn the_only_authority_goes_on_after_the_follower_with_its_blocks_has_left() -> Result<(), Violation> {
-    let mut world = with_secret_keys(calm(1).observers(1), 1)?;
+    let mut world = with_secret_keys(Options::calm(1).observers(1), 1)?;
     world.back_up(0);
     assert!(world.run_to_height(8, LONG_MS)?);
 

@@ -1,12 +1,11 @@
 //! The same attack forks the chain with more than a third of the power, and fails with less.
 
-use crate::calm;
 use std::assert_matches;
-use taonet_netsim::{Link, Violation, World, collusion::collude};
+use taonet_netsim::{Link, Options, Violation, World, collusion::collude};
 
 /// A network whose first `colluders` authorities collude.
 fn attacked(powers: &[u64], colluders: usize, seed: u64) -> Result<World, Violation> {
-    let mut world = World::new(calm(powers.len() as u16).powers(powers), seed)?;
+    let mut world = World::new(Options::calm(powers.len() as u16).powers(powers), seed)?;
     collude(&mut world, &Vec::from_iter(0..colluders));
     Ok(world)
 }

@@ -5,7 +5,6 @@
 //! - Byzantine authorities. With less than a third of the power, they do no harm and are punished. With more, they can
 //!   break the agreement, but they leave evidence.
 
-use crate::calm;
 use std::assert_matches;
 use taonet_chain::{
     AccountId, BlockId, Call, CallError, ConsensusMode, Event, Keypair,
@@ -16,7 +15,7 @@ use taonet_chain::{
 };
 use taonet_consensus::{Committed, Replica, Store};
 use taonet_netsim::{
-    Link, Violation, World,
+    Link, Options, Violation, World,
     byzantine::{self, Equivocator, MessageFilter},
     checks::Conservation,
     storm::{self, Report, Storm},
@@ -28,7 +27,7 @@ const HEIGHT: u64 = 2;
 
 /// A simulated network in which all nodes have decided the height `HEIGHT - 1`.
 fn world(authorities: u16) -> Result<World, Violation> {
-    let mut world = World::new(calm(authorities), 21)?;
+    let mut world = World::new(Options::calm(authorities), 21)?;
     assert!(world.run_to_height(HEIGHT - 1, 5_000)?);
     Ok(world)
 }
@@ -261,7 +260,7 @@ fn submit_to_one(world: &mut World, node: usize, whole: u64) -> Result<(), Viola
 #[test]
 fn a_twin_is_accused_and_punished_and_nobody_else() -> Result<(), Violation> {
     for (authorities, twin) in [(4, 3), (5, 1), (7, 2)] {
-        let mut world = World::new(calm(authorities).twin(twin).gossip(true), 31)?;
+        let mut world = World::new(Options::calm(authorities).twin(twin).gossip(true), 31)?;
         let copy = usize::from(authorities);
         assert!(world.run_to_height(2, 10_000)?, "the network starts");
         part_twins(&mut world, twin, copy)?;
@@ -286,7 +285,7 @@ fn a_twin_is_accused_and_punished_and_nobody_else() -> Result<(), Violation> {
 fn above_a_third_agreement_may_break_but_not_without_evidence() -> Result<(), Violation> {
     // Authorities 2 and 3 each run on two nodes. Authority 0 reaches one copy of each, and authority 1 reaches the
     // other copies. Both halves of the network therefore have three of the four keys.
-    let mut world = World::new(calm(4).twin(2).twin(3), 32)?;
+    let mut world = World::new(Options::calm(4).twin(2).twin(3), 32)?;
     assert!(world.run_to_height(2, 10_000)?);
     let left = |node: usize| matches!(node, 0 | 2 | 3);
     world.rewire_all(|a, b| left(a) != left(b))?;
@@ -305,7 +304,7 @@ fn above_a_third_agreement_may_break_but_not_without_evidence() -> Result<(), Vi
 /// accused.
 fn grows_with(byzantine: Box<dyn MessageFilter>) -> Result<World, Violation> {
     let name = byzantine.name();
-    let mut world = World::new(calm(4), 33)?;
+    let mut world = World::new(Options::calm(4), 33)?;
     world.corrupt(3, byzantine);
     assert!(world.run_to_height(20, 120_000)?, "{name}: stuck at height {}", world.lowest());
     Ok(world)
@@ -373,7 +372,7 @@ fn elected_world(seed: u64) -> Result<World, Violation> {
         ("max_missed_slots", MISSED),
     ];
     genesis.params.extend(params.map(|(name, value)| (name.to_owned(), ParamText::from(value))));
-    World::new(calm(4).genesis(genesis), seed)
+    World::new(Options::calm(4).genesis(genesis), seed)
 }
 
 fn run_to(world: &mut World, height: u64) -> Result<(), Violation> {

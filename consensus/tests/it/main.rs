@@ -11,11 +11,3 @@ mod overload;
 mod rejoin;
 mod reverts;
 mod sparse;
-
-use taonet_netsim::Options;
-
-/// Authorities of equal power on a fast network, under the newest revision.
-fn calm(authorities: u16) -> Options {
-    let options = Options::calm(authorities);
-    Options { genesis: options.genesis, ..options }
-}

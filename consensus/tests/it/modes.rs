@@ -1,11 +1,8 @@
 //! The mode of block production, as guests learn it and pass it on.
 
-use crate::{
-    calm,
-    rejoin::{LONG_MS, lose},
-};
+use crate::rejoin::{LONG_MS, lose};
 use taonet_consensus::Production;
-use taonet_netsim::{Link, Violation, World};
+use taonet_netsim::{Link, Options, Violation, World};
 
 const OWNERS: [usize; 4] = [0, 1, 2, 3];
 const GUEST: usize = 4;
@@ -18,7 +15,7 @@ fn mode(world: &World, node: usize) -> Option<Production> {
 #[test]
 fn a_quorum_that_is_lost_just_after_a_hold_comes_back_with_timed_blocks() -> Result<(), Violation> {
     for seed in 0..5 {
-        let mut world = World::shared(calm(4).observers(1).link(Link::CALM), seed, &[GUEST])?;
+        let mut world = World::shared(Options::calm(4).observers(1).link(Link::CALM), seed, &[GUEST])?;
         assert!(world.run_to_height(3, LONG_MS)?);
 
         world.produce(OWNERS.into(), Production::Manual { horizon: 0 })?;

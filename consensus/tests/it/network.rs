@@ -1,10 +1,9 @@
 //! Networks in memory: regular blocks, missing nodes, restarts, transactions, wrong clocks, and synchronization.
 
-use crate::calm;
 use std::{assert_matches, collections::BTreeSet};
 use taonet_chain::{Body, Call, Hash, Keypair, Transaction, ledger::accounts};
 use taonet_consensus::{DoubleSignGuard, Error, Misbehavior, Replica, Step, Store};
-use taonet_netsim::{Link, Random, Violation, World, byzantine::SyncForger, storm};
+use taonet_netsim::{Link, Options, Random, Violation, World, byzantine::SyncForger, storm};
 use taonet_subnets::amount::Tao;
 
 const SLOT_MS: u64 = 250;
@@ -12,7 +11,7 @@ const SLOT_MS: u64 = 250;
 #[test]
 fn a_calm_network_keeps_its_slots() -> Result<(), Violation> {
     for count in [1, 4, 5, 7] {
-        let mut world = World::new(calm(count), u64::from(count))?;
+        let mut world = World::new(Options::calm(count), u64::from(count))?;
         assert!(world.run_to_height(1, 2_000)?, "{count} nodes do not start");
         assert!(world.run_to_height(41, 41 * SLOT_MS)?, "{count} nodes are at {}", world.lowest());
         let store = world.replica(0).map(Replica::store).expect("node 0 runs");
@@ -28,7 +27,7 @@ fn a_calm_network_keeps_its_slots() -> Result<(), Violation> {
 
 #[test]
 fn a_node_that_was_offline_for_200_heights_catches_up() -> Result<(), Violation> {
-    let mut world = World::new(calm(4), 7)?;
+    let mut world = World::new(Options::calm(4), 7)?;
     assert!(world.run_to_height(5, 4_000)?);
     world.crash(2);
     // The offline node is the proposer at every fourth height, which costs a timeout each time.
@@ -43,7 +42,7 @@ fn a_node_that_was_offline_for_200_heights_catches_up() -> Result<(), Violation>
 
 #[test]
 fn four_killed_nodes_resume_at_the_last_block() -> Result<(), Violation> {
-    let mut world = World::new(calm(4), 8)?;
+    let mut world = World::new(Options::calm(4), 8)?;
     for round in 0..5 {
         let goal = world.highest() + 7;
         assert!(world.run_to_height(goal, 10_000)?, "round {round}: at {}", world.lowest());
@@ -65,7 +64,7 @@ fn four_killed_nodes_resume_at_the_last_block() -> Result<(), Violation> {
 
 #[test]
 fn an_observer_follows_from_genesis() -> Result<(), Violation> {
-    let mut world = World::new(calm(4).observers(1), 9)?;
+    let mut world = World::new(Options::calm(4).observers(1), 9)?;
     world.crash(4);
     assert!(world.run_to_height(700, 700 * SLOT_MS + 5_000)?);
     world.start(4)?;
@@ -79,7 +78,7 @@ fn an_observer_follows_from_genesis() -> Result<(), Violation> {
 fn exactly_one_third_silent_stops_the_chain_and_its_return_resumes_it() -> Result<(), Violation> {
     // In each case, the silent authorities have exactly a third of the power.
     for (powers, silent) in [(&[1, 1, 1][..], &[2][..]), (&[1; 6], &[1, 4]), (&[1, 1, 1, 1, 2], &[4])] {
-        let mut world = World::new(calm(powers.len() as u16).powers(powers), 10)?;
+        let mut world = World::new(Options::calm(powers.len() as u16).powers(powers), 10)?;
         assert!(world.run_to_height(5, 10_000)?, "{powers:?}");
         for node in silent {
             world.crash(*node);
@@ -104,7 +103,7 @@ fn exactly_one_third_silent_stops_the_chain_and_its_return_resumes_it() -> Resul
 #[test]
 fn a_late_newcomer_makes_up_for_one_that_fails() -> Result<(), Violation> {
     let goes_on = |is_new: bool, height: u64, failing: usize| -> Result<bool, Violation> {
-        let mut world = World::new(calm(4).late(3), 10)?;
+        let mut world = World::new(Options::calm(4).late(3), 10)?;
         if !is_new {
             world.wipe(3);
         }
@@ -125,7 +124,7 @@ fn a_late_newcomer_makes_up_for_one_that_fails() -> Result<(), Violation> {
 
 #[test]
 fn half_against_half_decides_nothing() -> Result<(), Violation> {
-    let mut world = World::new(calm(4), 10)?;
+    let mut world = World::new(Options::calm(4), 10)?;
     assert!(world.run_to_height(5, 4_000)?);
     world.split([true, true, false, false])?;
     let stopped = world.highest() + 1;
@@ -142,7 +141,7 @@ fn half_against_half_decides_nothing() -> Result<(), Violation> {
 
 #[test]
 fn a_wiped_node_observes_before_it_votes_again() -> Result<(), Violation> {
-    let mut world = World::new(calm(7), 11)?;
+    let mut world = World::new(Options::calm(7), 11)?;
     assert!(world.run_to_height(50, 50 * SLOT_MS + 4_000)?);
     world.crash(1);
     world.wipe(1);
@@ -171,7 +170,7 @@ fn a_wiped_node_observes_before_it_votes_again() -> Result<(), Violation> {
 #[test]
 fn a_wiped_node_that_restarts_still_observes() -> Result<(), Violation> {
     // The wiped node is cut off from the others, so it must not vote, no matter how often it restarts.
-    let mut world = World::new(calm(4), 12)?;
+    let mut world = World::new(Options::calm(4), 12)?;
     assert!(world.run_to_height(10, 10 * SLOT_MS + 4_000)?);
     world.crash(1);
     world.wipe(1);
@@ -191,7 +190,7 @@ fn a_wiped_node_that_restarts_still_observes() -> Result<(), Violation> {
 
 #[test]
 fn transactions_travel_and_are_executed_everywhere() -> Result<(), Violation> {
-    let mut world = World::new(calm(4).link(Link::ROUGH), 13)?;
+    let mut world = World::new(Options::calm(4).link(Link::ROUGH), 13)?;
     assert!(world.run_to_height(2, 5_000)?);
     let (alice, bob) = (key("//Alice"), key("//Bob").account());
     for nonce in 0..30 {
@@ -235,7 +234,7 @@ pub(crate) fn transfer(world: &World, from: &Keypair, nonce: u64, whole: u64) ->
 #[test]
 fn a_replica_opened_from_the_log_is_the_same() -> Result<(), Violation> {
     let mut random = Random::new(14);
-    let mut world = World::new(calm(4).link(Link::ROUGH), 14)?;
+    let mut world = World::new(Options::calm(4).link(Link::ROUGH), 14)?;
     let mut compared = 0;
     for _ in 0..400 {
         world.run_for(random.between(1, 60))?;
@@ -252,7 +251,7 @@ const DRIFT_MS: i64 = 5_000;
 
 /// Runs sixteen blocks while authority 1 has a wrong clock, and returns how many of these blocks authority 1 proposed.
 fn blocks_by_the_wrong_clock(skew_ms: i64) -> Result<usize, Violation> {
-    let mut world = World::new(calm(4), 61)?;
+    let mut world = World::new(Options::calm(4), 61)?;
     assert!(world.run_to_height(2, 5_000)?);
     world.set_skew(1, skew_ms);
     assert!(world.run_until(120_000, |world| world.highest() >= 18)?, "{skew_ms} ms: {}", world.highest());
@@ -281,7 +280,7 @@ fn a_wrong_clock_harms_only_its_own_node() -> Result<(), Violation> {
 
 #[test]
 fn a_timestamp_in_the_future_delays_nobody() -> Result<(), Violation> {
-    let mut world = World::new(calm(4), 63)?;
+    let mut world = World::new(Options::calm(4), 63)?;
     world.set_skew(1, DRIFT_MS);
     // Every fourth block has a timestamp five seconds in the future. Thirty blocks should still take only about eight
     // seconds.
@@ -292,7 +291,7 @@ fn a_timestamp_in_the_future_delays_nobody() -> Result<(), Violation> {
 #[test]
 fn stamps_are_a_slot_or_more_apart_whatever_the_clocks_say() -> Result<(), Violation> {
     // The simulator checks the timestamps. Here all clocks are wrong, within the allowed drift.
-    let mut world = World::new(calm(4), 62)?;
+    let mut world = World::new(Options::calm(4), 62)?;
     for (node, skew_ms) in [-2_500, 2_500, -1_000, 1_000].into_iter().enumerate() {
         world.set_skew(node, skew_ms);
     }
@@ -308,7 +307,7 @@ const VERY_FAR: u64 = 10_000;
 
 /// A chain with one authority (node 0) and two observers. Node 2 has been offline since the genesis.
 fn far_ahead(height: u64) -> Result<World, Violation> {
-    let mut world = World::new(calm(1).observers(2).history(height + 1_000), 41)?;
+    let mut world = World::new(Options::calm(1).observers(2).history(height + 1_000), 41)?;
     world.crash(2);
     assert!(world.run_to_height(height, (height + 10) * 250)?);
     Ok(world)
@@ -366,7 +365,7 @@ fn exhaustive_a_node_with_only_a_byzantine_peer_accepts_only_certified_blocks() 
 fn exhaustive_a_node_joins_at_every_moment_of_a_round() -> Result<(), Violation> {
     let mut steps = BTreeSet::new();
     for moment in 0..60 {
-        let mut world = World::new(calm(4).link(Link::delay(20, 5)), 42)?;
+        let mut world = World::new(Options::calm(4).link(Link::delay(20, 5)), 42)?;
         assert!(world.run_to_height(3, 5_000)?);
         world.crash(1);
         world.run_for(100 + 15 * moment)?;
@@ -383,7 +382,7 @@ fn exhaustive_a_node_joins_at_every_moment_of_a_round() -> Result<(), Violation>
 
 #[test]
 fn a_node_that_is_one_behind_gets_the_one_block() -> Result<(), Violation> {
-    let mut world = World::new(calm(4), 43)?;
+    let mut world = World::new(Options::calm(4), 43)?;
     assert!(world.run_to_height(5, 5_000)?);
     // Node 3 misses one height, and is reconnected before the next height starts.
     (0..3).try_for_each(|other| world.cut(other, 3))?;
@@ -397,7 +396,7 @@ fn a_node_that_is_one_behind_gets_the_one_block() -> Result<(), Violation> {
 
 #[test]
 fn a_new_authority_joins_at_height_0_and_votes_when_it_may() -> Result<(), Violation> {
-    let mut world = World::new(calm(4), 44)?;
+    let mut world = World::new(Options::calm(4), 44)?;
     world.crash(2);
     assert!(world.run_to_height(30, 60_000)?, "three of four nodes make progress");
     world.wipe(2);
@@ -419,7 +418,7 @@ const NEWCOMER: usize = 3;
 
 /// A chain that is so long that all running nodes have pruned its first blocks.
 fn grown(seed: u64) -> Result<World, Violation> {
-    let mut world = World::new(calm(1).observers(3).history(KEPT), seed)?;
+    let mut world = World::new(Options::calm(1).observers(3).history(KEPT), seed)?;
     world.crash(NEWCOMER);
     assert!(world.run_to_height(150, 60_000)?);
     (1..NEWCOMER).for_each(|byzantine| world.corrupt(byzantine, Box::new(SyncForger)));

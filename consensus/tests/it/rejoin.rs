@@ -3,10 +3,7 @@
 //! The simulator checks every signed message, also those that never arrive, so no test here passes if a node signs
 //! twice.
 
-use crate::{
-    calm,
-    network::{key, transfer},
-};
+use crate::network::{key, transfer};
 use taonet_chain::{Authority, ledger::accounts};
 use taonet_consensus::{Rejoining, Replica, Store, WalEntry, snapshot::LIFE};
 use taonet_netsim::{Link, Options, Random, Violation, World, storm};
@@ -36,13 +33,13 @@ fn rejoining(world: &World, node: usize) -> Option<Rejoining> {
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_lost_disks_stop_no_network_of_any_size() -> Result<(), Violation> {
     let cases: [(Options, &[usize]); 7] = [
-        (calm(2), &[1]),
-        (calm(3), &[2]),
-        (calm(3), &[0, 1]),
-        (calm(3).history(2), &[1]),
-        (calm(3).powers(&[3, 2, 1]), &[0, 2]),
-        (calm(4), &[1, 3]),
-        (calm(4).gossip(true), &[0]),
+        (Options::calm(2), &[1]),
+        (Options::calm(3), &[2]),
+        (Options::calm(3), &[0, 1]),
+        (Options::calm(3).history(2), &[1]),
+        (Options::calm(3).powers(&[3, 2, 1]), &[0, 2]),
+        (Options::calm(4), &[1, 3]),
+        (Options::calm(4).gossip(true), &[0]),
     ];
     for (options, lost) in cases {
         for seed in 0..12 {
@@ -71,7 +68,8 @@ fn lose_every_set(link: Link) {
     let moments: u64 = std::env::var("TAONET_LOSSES").map_or(1, |count| count.parse().expect("a number"));
     let mut failures = Vec::new();
     for (authorities, followers) in (1..=5).flat_map(|authorities| [(authorities, 0), (authorities, 1)]) {
-        let (options, count) = (calm(authorities).observers(followers).link(link), authorities + followers);
+        let (options, count) =
+            (Options::calm(authorities).observers(followers).link(link), authorities + followers);
         for seed in (0..moments << count).filter(|seed| seed % (1 << count) > 0) {
             let lost = Vec::from_iter((0..usize::from(count)).filter(|node| seed >> node & 1 == 1));
             let result = comes_back(options.clone(), seed, &lost);
@@ -132,8 +130,8 @@ fn exhaustive_any_nodes_may_lose_their_disks_on_slow_links() {
 /// The node asked for later blocks before it lost its disk. The answer arrives while it waits for the first block.
 #[test]
 fn an_answer_to_a_request_from_before_the_loss_is_no_misbehavior() -> Result<(), Violation> {
-    assert!(comes_back(calm(2).observers(1).link(Link::ROUGH), 41, &[0])?);
-    assert!(comes_back(calm(3).link(Link::ROUGH), 126, &[1, 2])?);
+    assert!(comes_back(Options::calm(2).observers(1).link(Link::ROUGH), 41, &[0])?);
+    assert!(comes_back(Options::calm(3).link(Link::ROUGH), 126, &[1, 2])?);
     Ok(())
 }
 
@@ -142,8 +140,8 @@ fn an_answer_to_a_request_from_before_the_loss_is_no_misbehavior() -> Result<(),
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_a_lost_quorum_signs_at_no_height_that_a_survivor_has() -> Result<(), Violation> {
     for seed in 0..8 {
-        assert!(comes_back(calm(4).observers(1), seed, &[0, 1, 2, 3])?, "seed {seed}");
-        assert!(comes_back(calm(7), seed, &[0, 1, 2, 3, 4, 5])?, "seed {seed}");
+        assert!(comes_back(Options::calm(4).observers(1), seed, &[0, 1, 2, 3])?, "seed {seed}");
+        assert!(comes_back(Options::calm(7), seed, &[0, 1, 2, 3, 4, 5])?, "seed {seed}");
     }
     Ok(())
 }
@@ -151,7 +149,7 @@ fn exhaustive_a_lost_quorum_signs_at_no_height_that_a_survivor_has() -> Result<(
 /// No node of the owner has the guest among its peers, and only one of them can reach it.
 #[test]
 fn a_lost_quorum_waits_however_slowly_the_chain_of_a_guest_arrives() -> Result<(), Violation> {
-    let mut world = World::shared(calm(4).observers(1), 1, &[4])?;
+    let mut world = World::shared(Options::calm(4).observers(1), 1, &[4])?;
     assert!(world.run_to_height(20, LONG_MS)?);
     world.rewire_all(|from, to| from == 4 || to == 4)?;
     let height = world.height(4);
@@ -171,7 +169,7 @@ fn a_lost_quorum_waits_however_slowly_the_chain_of_a_guest_arrives() -> Result<(
 #[test]
 fn a_node_whose_disk_goes_back_in_time_contradicts_nothing() -> Result<(), Violation> {
     for moment in 0..40 {
-        let mut world = World::new(calm(3).link(Link::delay(20, 5)), moment)?;
+        let mut world = World::new(Options::calm(3).link(Link::delay(20, 5)), moment)?;
         assert!(world.run_to_height(3, LONG_MS)?);
         world.back_up(0);
         world.run_for(25 * moment)?;
@@ -187,7 +185,7 @@ fn a_node_whose_disk_goes_back_in_time_contradicts_nothing() -> Result<(), Viola
 /// Nodes 0 and 2 hear each other only through node 1. That is enough for blocks, but questions are not forwarded.
 #[test]
 fn an_operator_can_resume_a_chain_whose_lost_node_cannot_ask_all_others() -> Result<(), Violation> {
-    let mut world = World::new(calm(3).gossip(true), 1)?;
+    let mut world = World::new(Options::calm(3).gossip(true), 1)?;
     assert!(world.run_to_height(2, LONG_MS)?);
     world.rewire_all(|from, to| matches!((from, to), (0, 2) | (2, 0)))?;
     assert!(world.run_to_height(12, LONG_MS)?);
@@ -212,7 +210,7 @@ fn a_node_with_an_inherited_lock_is_no_witness() -> Result<(), Violation> {
 
     let mut inherited = 0;
     for moment in 0..60 {
-        let mut world = World::new(calm(2).link(Link::delay(20, 5)), moment)?;
+        let mut world = World::new(Options::calm(2).link(Link::delay(20, 5)), moment)?;
         assert!(world.run_to_height(2, LONG_MS)?);
         world.run_for(10 * moment)?;
         lose(&mut world, &[0])?;
@@ -239,7 +237,7 @@ fn a_node_with_an_inherited_lock_is_no_witness() -> Result<(), Violation> {
 fn exhaustive_a_node_that_went_on_unheard_contradicts_nothing() -> Result<(), Violation> {
     for count in [2, 3] {
         for moment in 0..60 {
-            let mut world = World::new(calm(count).link(Link::delay(20, 5)), moment)?;
+            let mut world = World::new(Options::calm(count).link(Link::delay(20, 5)), moment)?;
             assert!(world.run_to_height(3, LONG_MS)?);
             world.run_for(10 * moment)?;
             (1..world.len()).try_for_each(|other| world.cut(0, other))?;
@@ -256,7 +254,7 @@ fn exhaustive_a_node_that_went_on_unheard_contradicts_nothing() -> Result<(), Vi
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_a_node_may_lose_its_disk_again_while_it_rejoins() -> Result<(), Violation> {
     for moment in 0..40 {
-        let mut world = World::new(calm(3).link(Link::delay(20, 5)), moment)?;
+        let mut world = World::new(Options::calm(3).link(Link::delay(20, 5)), moment)?;
         assert!(world.run_to_height(3, LONG_MS)?);
         lose(&mut world, &[0])?;
         world.run_for(50 * moment)?;
@@ -268,7 +266,7 @@ fn exhaustive_a_node_may_lose_its_disk_again_while_it_rejoins() -> Result<(), Vi
 
 #[test]
 fn a_node_waits_for_every_authority_and_names_the_missing_one() -> Result<(), Violation> {
-    let mut world = World::new(calm(4), 1)?;
+    let mut world = World::new(Options::calm(4), 1)?;
     assert!(world.run_to_height(3, LONG_MS)?);
     world.crash(3);
     lose(&mut world, &[0])?;
@@ -282,7 +280,7 @@ fn a_node_waits_for_every_authority_and_names_the_missing_one() -> Result<(), Vi
 
 #[test]
 fn the_only_authority_takes_the_chain_from_a_follower() -> Result<(), Violation> {
-    let mut world = World::new(calm(1).observers(1), 2)?;
+    let mut world = World::new(Options::calm(1).observers(1), 2)?;
     assert!(world.run_to_height(20, LONG_MS)?);
     world.crash(1);
     lose(&mut world, &[0])?;
@@ -299,7 +297,7 @@ fn the_only_authority_takes_the_chain_from_a_follower() -> Result<(), Violation>
 #[test]
 fn waiting_transactions_reach_an_authority_that_was_down_or_did_not_hear() -> Result<(), Violation> {
     for is_down in [true, false] {
-        let mut world = World::new(calm(1).observers(2), 4)?;
+        let mut world = World::new(Options::calm(1).observers(2), 4)?;
         assert!(world.run_to_height(3, LONG_MS)?);
         world.cut(2, 0)?;
         if is_down {
@@ -329,7 +327,7 @@ fn waiting_transactions_reach_an_authority_that_was_down_or_did_not_hear() -> Re
 /// authorities have changed since.
 #[test]
 fn a_node_that_came_back_by_a_snapshot_brings_back_the_next() -> Result<(), Violation> {
-    let mut world = World::new(calm(2).history(2), 5)?;
+    let mut world = World::new(Options::calm(2).history(2), 5)?;
     assert!(world.run_to_height(8, LONG_MS)?);
     lose(&mut world, &[0])?;
     assert!(goes_on(&mut world)?);

@@ -1,15 +1,12 @@
 //! Reverts, and the nodes that cannot take part in one: colleagues, and nodes that are down.
 
-use crate::{
-    calm,
-    rejoin::{LONG_MS, lose},
-};
+use crate::rejoin::{LONG_MS, lose};
 use taonet_consensus::{Rejoining, Replica};
-use taonet_netsim::{Link, Violation, World, storm::Storm};
+use taonet_netsim::{Link, Options, Violation, World, storm::Storm};
 
 /// Four nodes of the owner and two colleagues with seats, of whom the second has gone home.
 fn five_of_six(link: Link, seed: u64) -> Result<World, Violation> {
-    let mut world = World::shared(calm(6).link(link), seed, &[4, 5])?;
+    let mut world = World::shared(Options::calm(6).link(link), seed, &[4, 5])?;
     assert!(world.run_to_height(8, LONG_MS)?);
     world.crash(5);
     Ok(world)
@@ -69,7 +66,7 @@ fn a_colleague_without_its_log_follows_a_revert_and_still_waits_for_all() -> Res
 #[test]
 fn a_node_drops_its_chain_only_for_a_branch_on_which_a_quorum_has_stayed() -> Result<(), Violation> {
     for (absent, follows) in [(&[3][..], true), (&[2, 3], false)] {
-        let mut world = World::new(calm(4), 4)?;
+        let mut world = World::new(Options::calm(4), 4)?;
         assert!(world.run_to_height(5, LONG_MS)?);
         for node in absent {
             world.crash(*node);
@@ -85,7 +82,7 @@ fn a_node_drops_its_chain_only_for_a_branch_on_which_a_quorum_has_stayed() -> Re
 /// Only two nodes are left on the new branch, so no quorum can be seen there.
 #[test]
 fn a_node_that_fetched_a_reverted_chain_does_not_stay_on_it() -> Result<(), Violation> {
-    let mut world = World::new(calm(4), 5)?;
+    let mut world = World::new(Options::calm(4), 5)?;
     assert!(world.run_to_height(5, LONG_MS)?);
     world.crash(3);
     world.revert(2)?;
@@ -101,7 +98,7 @@ fn a_node_that_fetched_a_reverted_chain_does_not_stay_on_it() -> Result<(), Viol
 /// The second node has followed the revert, but has no block yet when the first one loses its disk.
 #[test]
 fn nodes_without_blocks_go_back_to_the_branch_of_the_only_copy() -> Result<(), Violation> {
-    let mut world = World::shared(calm(2).observers(1).link(Link::delay(20, 0)), 6, &[2])?;
+    let mut world = World::shared(Options::calm(2).observers(1).link(Link::delay(20, 0)), 6, &[2])?;
     assert!(world.run_to_height(8, LONG_MS)?);
     world.crash(2);
     let height = world.height(2);
@@ -121,7 +118,7 @@ fn nodes_without_blocks_go_back_to_the_branch_of_the_only_copy() -> Result<(), V
 /// Outside development networks, an authority must not be able to lure a recovering node away from the others.
 #[test]
 fn on_mainnet_rules_a_lost_node_does_not_follow_a_minority() -> Result<(), Violation> {
-    let mut options = calm(4);
+    let mut options = Options::calm(4);
     options.genesis.dev = false;
     let mut world = World::new(options, 7)?;
     assert!(world.run_to_height(3, LONG_MS)?);

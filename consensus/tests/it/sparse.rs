@@ -1,13 +1,10 @@
 //! Networks in which most authorities hear each other only through other nodes.
 
-use crate::{
-    calm,
-    network::{key, transfer},
-};
+use crate::network::{key, transfer};
 use taonet_chain::ledger::accounts;
 use taonet_consensus::{Message, Step};
 use taonet_netsim::{
-    Link, Violation, World,
+    Link, Options, Violation, World,
     byzantine::{Context, MessageFilter},
 };
 
@@ -25,7 +22,7 @@ fn a_line_a_ring_and_a_star_start_and_carry_a_transfer() -> Result<(), Violation
     for path in [line, ring, star] {
         // Without gossip, a message crosses a relay only by being repaired.
         for gossip in [true, false] {
-            let mut world = World::new(calm(6).link(Link::ROUGH).gossip(gossip), 1)?;
+            let mut world = World::new(Options::calm(6).link(Link::ROUGH).gossip(gossip), 1)?;
             connect_along(&mut world, path)?;
             assert!(world.run_to_height(7, 300_000)?, "{path:?}, gossip {gossip}: at {}", world.lowest());
 
@@ -40,7 +37,7 @@ fn a_line_a_ring_and_a_star_start_and_carry_a_transfer() -> Result<(), Violation
 
 #[test]
 fn relays_without_a_log_pass_on_the_votes_that_were_sent_before_they_started() -> Result<(), Violation> {
-    let mut world = World::new(calm(4).observers(2).gossip(true).late(4).late(5), 2)?;
+    let mut world = World::new(Options::calm(4).observers(2).gossip(true).late(4).late(5), 2)?;
     connect_along(&mut world, &[0, 1, 4, 5, 2, 3])?;
     world.run_for(10_000)?;
 
@@ -63,7 +60,7 @@ impl MessageFilter for LostProposals {
 
 #[test]
 fn relays_that_are_many_rounds_behind_skip_ahead() -> Result<(), Violation> {
-    let mut world = World::new(calm(3).observers(3).gossip(true), 3)?;
+    let mut world = World::new(Options::calm(3).observers(3).gossip(true), 3)?;
     assert!(world.run_to_height(2, 10_000)?);
 
     // Without the relays, rounds fail until the authorities have forgotten the first of them.

@@ -20,7 +20,6 @@ use crate::{
     world::World,
 };
 use std::collections::{BTreeMap, BTreeSet};
-use taonet_chain::params::revisions::Revision;
 use taonet_consensus::{Message, Replica, Store, Time};
 
 /// A message takes 20 to 40 ms: slow enough to watch it travel, and well within the timeouts.

@@ -13,7 +13,6 @@ use taonet_chain::{
     },
     ledger::{collateral, params},
     memory::MemoryChain,
-    params::runtimes::Runtime,
     query,
 };
 use taonet_subnets::{

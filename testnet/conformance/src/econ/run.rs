@@ -1,6 +1,6 @@
 //! Replays block sequences (*runs*) that were recorded from subtensor, and compares the results with this chain.
 //!
-//! A run starts from an empty network of the newest revision. In each of its blocks, in this order:
+//! A run starts from an empty network of runtime 425. In each of its blocks, in this order:
 //! 1. the block step (the chain's `on_initialize`) runs, except in block 0. Epochs are not recomputed: their outcome is
 //!    taken from the recording. Only each epoch's height and total alpha are compared;
 //! 2. the users' calls are executed through `dispatch`, and each result is compared. If the recording tool wrote to the

@@ -153,7 +153,7 @@ fn a_fork_of_runtime_608_shares_and_taxes_like_its_source() {
 fn a_fork_stores_the_numbers_of_the_latest_runtime_and_revision() {
     let home = Home::new();
     let latest = "runtime = \"latest\"\nrevision = \"latest\"\n";
-    let plain = Genesis::dev(DevOptions::default()).to_toml();
+    let plain = Genesis { runtime: None, revision: None, ..Genesis::dev(DevOptions::default()) }.to_toml();
     let (old, new) =
         (write(&home, "old.toml", &plain), write(&home, "new.toml", &format!("{latest}{plain}")));
     let setup = write(&home, "setup.toml", &format!("{latest}network.authorities = 1\n"));

@@ -16,7 +16,6 @@ use taonet_chain::{
     genesis::{GenesisRootStake, GenesisStake, GenesisSubnet},
     ledger::{epochs, subnets},
     memory::MemoryChain,
-    params::{revisions::Revision, runtimes::Runtime},
     state::Overlay,
     step::{StepEvent, step_observed},
 };

@@ -4,7 +4,7 @@ use taonet_chain::{
     BlockContext, Body, Call, DevOptions, Genesis, Keypair, dispatch, fees,
     ledger::{baskets, params::settings},
     memory::MemoryChain,
-    params::{NetworkParams, runtimes::Runtime},
+    params::NetworkParams,
     state::Overlay,
 };
 use taonet_subnets::{
@@ -247,7 +247,7 @@ fn a_watermark_excludes_earlier_dividends() -> Result<(), &'static str> {
 
 #[test]
 fn a_claim_turns_shares_of_a_basket_into_root_stake() -> Result<(), Box<dyn std::error::Error>> {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let genesis = Genesis::dev(DevOptions::default());
     let chain = MemoryChain::new(&genesis)?;
     let mut state = Overlay::new(&chain.state);
     let block = BlockContext { number: 1, author: None, parent_hash: Default::default() };

@@ -4,7 +4,7 @@ use taonet_chain::{
     BlockContext, Call, CallError, DevOptions, Event, Genesis, Hash, Keypair, dispatch,
     ledger::{accounts::balance, params},
     memory::MemoryChain,
-    params::{Param, runtimes::Runtime},
+    params::Param,
     state::Overlay,
 };
 use taonet_subnets::{
