@@ -86,8 +86,8 @@ fn left_and_lost(mut chain: Bare) -> [String; 2] {
 
 #[test]
 fn a_hotkey_swap_moves_everything_but_commits_and_commitments() {
-    // As in subtensor, the rate limit of the childkey take is copied, and timelocked commits stay. The coldkey that holds
-    // the baskets keeps the old hotkey in its list.
+    // As in subtensor, the rate limit of the childkey take is copied, and timelocked commits stay. The coldkey that
+    // holds the baskets keeps the old hotkey in its list.
     let left = "CHILDKEY_TAKE_SET_AT DROPPED HOTKEY_LINEAGE STAKING TIMELOCKED";
     let lost = "CANDIDATES COMMITMENTS COMMITMENT_SPACE DROPPED HASH_COMMITS QUEUE REVEALED TIMELOCKED";
     assert_eq!(left_and_lost(busy()), [left, lost]);

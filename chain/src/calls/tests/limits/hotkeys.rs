@@ -214,8 +214,8 @@ fn a_full_list_of_requests_takes_only_a_hotkey_with_more_stake() {
     waiting.fill(0..256, add).limit([1, 0], NotEnoughStakeToSetChildkeys, request);
 }
 
-/// Swaps a hotkey with a take of 500 from block 7, for one with a take of 499, 500 or 501 from block 3. Returns the take
-/// and its block after a swap on all subnets, and after one on subnet 1.
+/// Swaps a hotkey with a take of 500 from block 7, for one with a take of 499, 500 or 501 from block 3. Returns the
+/// take and its block after a swap on all subnets, and after one on subnet 1.
 fn takes_after_swaps(chain: &Bare) -> [[(Option<u16>, u64); 2]; 3] {
     let old = account("//m1");
     let new = account("//new");

@@ -40,7 +40,8 @@ fn remark() -> impl Encode {
     ([0u8, 0], vec![7u8])
 }
 
-/// What the mempool says to an extrinsic of `//poor`, after these calls of `//Bob`. The order is that of [`four_results`].
+/// What the mempool says to an extrinsic of `//poor`, after these calls of `//Bob`.
+/// The order is that of [`four_results`].
 fn admitted(before: &[Call], sent: impl Encode) -> [Result<(), &'static str>; 4] {
     let networks = [
         (Runtime::up_to(495), Revision::FIRST),
