@@ -587,9 +587,16 @@ mod tests {
         let chain = MemoryChain::new(&mainnet()).expect("the genesis is valid");
         assert_eq!(subnets::netuids(&chain.state), [0]);
         let new = params::new_subnet(&chain.state);
-        assert_eq!((new.tempo, new.commit_reveal_enabled, new.emission_enabled), (360, true, false));
+        assert_eq!((new.tempo, new.commit_reveal_enabled, new.emission_enabled), (360, true, true));
         assert_eq!(mainnet().timing().slot_ms, 12_000);
         assert_eq!(violations(&chain.state), []);
+    }
+
+    #[test]
+    fn under_425_a_new_subnet_of_a_mainnet_starts_without_emission() {
+        let genesis = mainnet().with_runtime(crate::params::runtimes::Runtime::up_to(425));
+        let chain = MemoryChain::new(&genesis).expect("the genesis is valid");
+        assert!(!params::new_subnet(&chain.state).emission_enabled);
     }
 
     #[test]

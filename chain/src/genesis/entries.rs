@@ -186,11 +186,19 @@ fn take_number(params: &mut ParamTexts, key: &str, number: Option<impl Display>)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{DevOptions, params::runtimes::Runtime};
+    use crate::{
+        DevOptions,
+        params::{revisions::Revision, runtimes::Runtime},
+    };
 
-    /// The file of the development preset under runtime 495, with more entries for the network and for its subnet.
+    /// The development preset under runtime 425 and revision 1. Its file names neither.
+    fn first_preset() -> Genesis {
+        Genesis::dev(DevOptions::default()).with_runtime(Runtime::FIRST).with_revision(Revision::FIRST)
+    }
+
+    /// The file of that preset under runtime 495, with more entries for the network and for its subnet.
     fn file(of_network: &str, of_subnet: &str) -> String {
-        let text = Genesis::dev(DevOptions::default()).to_toml();
+        let text = first_preset().to_toml();
         let text = text.replacen("[params]\n", &format!("[params]\nruntime = 495\n{of_network}\n"), 1);
         text.replacen("[subnets.params]\n", &format!("[subnets.params]\n{of_subnet}\n"), 1)
     }

@@ -151,7 +151,7 @@ mod tests {
         contracts::{self, Message},
         ledger::{accounts, contracts::chain_id, invariants::violations, params},
         memory::MemoryChain,
-        params::{NetworkParams, SubnetParams},
+        params::{NetworkParams, SubnetParams, rules::Share},
         query,
     };
 
@@ -189,8 +189,12 @@ mod tests {
 
     #[test]
     fn the_parameters_are_those_of_the_two_builds() {
-        let slow =
-            NetworkParams { network_rate_limit: 0, set_children_rate_limit: 15, ..NetworkParams::DEFAULT };
+        let slow = NetworkParams {
+            network_rate_limit: 0,
+            set_children_rate_limit: 15,
+            share_rule: Share::Price as u8,
+            ..NetworkParams::DEFAULT
+        };
         let fast = NetworkParams {
             coldkey_swap_delay: 50,
             coldkey_swap_reannounce_delay: 10,
@@ -213,7 +217,8 @@ mod tests {
             assert_eq!(params::network(&state), network);
             let between_changes = crate::ledger::added_params::network(&state).mechanisms_rate_limit;
             assert_eq!(between_changes, if slot_ms == 250 { 1 } else { 7_200 });
-            assert_eq!(params::new_subnet(&state), SubnetParams { tempo, ..SubnetParams::fresh() });
+            let new = SubnetParams { tempo, emission_enabled: true, ..SubnetParams::fresh() };
+            assert_eq!(params::new_subnet(&state), new);
             assert_eq!([params::subnet(&state, 0), params::subnet(&state, 1)], [root.clone(), first.clone()]);
         }
     }

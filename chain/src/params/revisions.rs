@@ -89,6 +89,7 @@ corrections! {
     6 PaddedTimelocks "A timelock in the SDK's format is opened even if it has the spare bytes that subtensor ignores.";
     6 HotkeyLimit "The limits on a coldkey's hotkeys apply as in subtensor: one with 256 can still swap a hotkey.";
     6 TakeoverEvent "The takeover of a subnet also emits `SubnetOwnerHotkeySet`.";
+    6 StayingLocks "A hotkey swap that keeps the stake pays no fee for the locks, which stay too.";
 }
 
 impl Correction {
@@ -291,7 +292,9 @@ mod tests {
 
     #[test]
     fn a_genesis_file_has_the_revision_that_it_names() {
-        let plain = Genesis { runtime: None, revision: None, ..Genesis::dev(DevOptions::default()) };
+        // This file names neither a runtime nor a revision.
+        let plain =
+            Genesis::dev(DevOptions::default()).with_runtime(Runtime::FIRST).with_revision(Revision::FIRST);
         let read = |line: &str| Genesis::from_toml(&format!("{line}\n{}", plain.to_toml()));
         for (line, expected) in [("", false), ("revision = 1", false), ("revision = 2", true)] {
             let state = MemoryChain::new(&read(line).expect(line)).expect(line).state;

@@ -123,7 +123,10 @@ fn close(found: u64, expected: u64, tolerance: u64) {
 /// `//Ferdie` has three quarters of the root stake and `//Eve` one quarter. The basket holds 1,000 alpha of subnet 1,
 /// whose pool has 5,000 TAO and 4,000 alpha. So it is worth 5,000 * 1,000 / 5,000 = 1,000 TAO.
 fn filled() -> Bare {
-    let mut net = Bare::with_two_subnets();
+    fill(Bare::with_two_subnets())
+}
+
+fn fill(mut net: Bare) -> Bare {
     net.must("//Eve", stake(10_000));
     net.deposit(1, Alpha::whole(1_000));
     net
@@ -155,7 +158,7 @@ fn a_claim_pays_its_part_of_the_value_and_leaves_the_rest() {
     let preview = baskets::preview(&net.state, &val(), &account("//Eve")).expect("Eve has shares");
     let tao = claimed(&net.must("//Eve", claim()));
     assert_eq!((tao, preview.payout, net.on_root("//Eve")), (worth.units(), worth, before + tao));
-    assert_eq!(net.owed("//Eve"), 0);
+    assert!(net.owed("//Eve") <= 1, "a watermark is rounded down, which can give away one share");
     // 250 alpha sell for 5,000 * 250 / 4,250 = 294.12 TAO. Eve gets 250, and the rest is cash.
     let [(ROOT, cash), (1, alpha)] = net.held(&val())[..] else { panic!("{:?}", net.held(&val())) };
     close(cash, 44_117_647_058, 3_000);
@@ -173,8 +176,7 @@ fn shares_stay_when_root_stake_changes() {
     net.must("//Dave", stake(50_000));
     assert_eq!(net.owed("//Dave"), 0, "new stake gets no earlier dividends");
     net.must("//Eve", unstake());
-    close(net.owed("//Eve"), owed, 1);
-    assert!(net.owed("//Eve") <= owed);
+    assert!((owed..=owed + 1).contains(&net.owed("//Eve")), "a watermark is rounded down");
     close(claimed(&net.must("//Eve", Call::ClaimRoot { subnets: [9].into() })), owed, 2);
 }
 
@@ -244,11 +246,28 @@ fn dust_is_cashed_or_left_to_the_others() {
     assert_matches!(events[0], Event::BasketHoldingConverted { netuid: 2, .. }, "{events:?}");
 }
 
-#[test]
-fn alpha_that_no_pool_buys_is_written_off() {
-    let mut net = filled();
+/// Fills the basket, and adds 10 alpha of subnet 2, whose pool then loses its TAO.
+fn with_unsellable_alpha(net: Bare) -> Bare {
+    let mut net = fill(net);
     net.deposit(2, Alpha::whole(10));
     net.change(|state| subnets::update(state, 2, |subnet| subnet.pool.tao = Tao::new(1)));
+    net
+}
+
+#[test]
+fn alpha_that_no_pool_buys_stays_until_its_subnet_is_dissolved() {
+    let mut net = with_unsellable_alpha(Bare::with_two_subnets());
+    assert!(claimed(&net.must("//Eve", claim())) > 240 * TAO, "the other holding is still paid");
+    assert_eq!(net.held(&val()).last(), Some(&(2, 10 * TAO)));
+    assert_eq!(burned::counted(&net.state, 2), Alpha::ZERO);
+
+    let events = net.must("//Alice", Call::DissolveNetwork { netuid: 2 });
+    assert_eq!(events[0], Event::BasketAlphaWrittenOff { hotkey: val(), netuid: 2, alpha: Alpha::whole(10) });
+}
+
+#[test]
+fn under_495_a_claim_writes_off_alpha_that_no_pool_buys() {
+    let mut net = with_unsellable_alpha(Bare::of_495());
     let events = net.must("//Eve", claim());
     assert_eq!(events[0], Event::BasketAlphaWrittenOff { hotkey: val(), netuid: 2, alpha: Alpha::whole(10) });
     assert_eq!(burned::counted(&net.state, 2), Alpha::whole(10));
@@ -347,8 +366,13 @@ fn errors() {
         assert_eq!(net.call("//Alice", &call), Err(error), "{call:?}");
     }
     net.must("//Alice", set(Some(ROOT), ParamId::root_claim_threshold));
+}
+
+#[test]
+fn runtime_425_has_no_baskets() {
+    let mut net = Bare::of(&crate::testing::genesis_of(425));
     for call in [claim(), buy(TAO)] {
-        assert_eq!(Bare::new().call("//Alice", &call), Err(CallError::NeedsNewerRuntime));
+        assert_eq!(net.call("//Alice", &call), Err(CallError::NeedsNewerRuntime));
     }
 }
 
@@ -363,18 +387,15 @@ fn a_small_holding_is_no_small_nomination() {
     assert_eq!(net.held(&val()), [(1, 1_000_000)]);
 }
 
-#[test]
-fn a_basket_follows_the_root_stake_in_a_hotkey_swap() {
+/// Checks where the basket is after each kind of swap from `//val-b` to `//new`.
+fn check_hotkey_swaps(before: &Bare) {
     let new = account("//new");
     for (netuid, keep_stake, moves) in
         [(None, false, true), (Some(ROOT), false, true), (Some(1), false, false), (None, true, false)]
     {
-        let mut net = filled();
+        let mut net = before.clone();
         net.must("//Eve", unstake());
         net.earn("//val-b", 2, Alpha::new(7));
-        // Dave has root stake with the new hotkey already, which earns him nothing.
-        net.must("//Ferdie", Call::TryAssociateHotkey { hotkey: new });
-        net.must("//Dave", Call::AddStake { hotkey: new, netuid: ROOT, amount: Tao::whole(5_000) });
         let owed = [net.owed("//Ferdie"), net.owed("//Eve"), 0];
         net.must("//Ferdie", Call::SwapHotkeyV2 { hotkey: val(), new_hotkey: new, netuid, keep_stake });
         let (full, empty) = if moves { (new, val()) } else { (val(), new) };
@@ -388,8 +409,41 @@ fn a_basket_follows_the_root_stake_in_a_hotkey_swap() {
 }
 
 #[test]
-fn a_hotkey_swap_merges_no_baskets() {
-    let (mut net, new_hotkey) = (filled(), account("//new"));
+fn a_basket_follows_the_root_stake_in_a_hotkey_swap() {
+    check_hotkey_swaps(&filled());
+}
+
+/// Fills the basket. `//Ferdie` owns `//new`, with which `//Dave` has root stake.
+fn with_staker_of_new_hotkey(net: Bare) -> Bare {
+    let (mut net, hotkey) = (fill(net), account("//new"));
+    net.must("//Ferdie", Call::TryAssociateHotkey { hotkey });
+    net.must("//Dave", Call::AddStake { hotkey, netuid: ROOT, amount: Tao::whole(5_000) });
+    net
+}
+
+#[test]
+fn under_495_the_stakers_of_the_new_hotkey_get_no_shares_in_a_swap() {
+    check_hotkey_swaps(&with_staker_of_new_hotkey(Bare::of_495()));
+}
+
+#[test]
+fn a_hotkey_swap_on_root_merges_neither_stakers_nor_baskets() {
+    let new_hotkey = account("//new");
+    let mut with_basket = filled();
+    with_basket.change(|state| baskets::put(state, &new_hotkey, &baskets::Basket::default()));
+
+    for mut net in [with_staker_of_new_hotkey(Bare::with_two_subnets()), with_basket] {
+        let swap = |netuid, keep_stake| Call::SwapHotkeyV2 { hotkey: val(), new_hotkey, netuid, keep_stake };
+        for refused in [swap(None, false), swap(None, true), swap(Some(ROOT), false)] {
+            net.fails("//Ferdie", refused, CallError::NewHotKeyNotCleanForRootSwap);
+        }
+        net.must("//Ferdie", swap(Some(1), false));
+    }
+}
+
+#[test]
+fn under_495_the_new_hotkey_may_have_a_basket_if_the_stake_stays() {
+    let (mut net, new_hotkey) = (fill(Bare::of_495()), account("//new"));
     net.must("//Ferdie", Call::TryAssociateHotkey { hotkey: new_hotkey });
     net.must("//Ferdie", Call::SetAutoParentDelegationEnabled { hotkey: new_hotkey, enabled: false });
     net.must("//Ferdie", Call::RootRegister { hotkey: new_hotkey });

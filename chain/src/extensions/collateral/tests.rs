@@ -5,6 +5,7 @@ use crate::{
     calls::tests::{properties::Bare, *},
     extensions::choices::tests::*,
     ledger::collateral::{self, Collateral},
+    params::runtimes::Runtime,
 };
 use std::assert_matches;
 use taonet_subnets::{
@@ -69,7 +70,11 @@ fn mine(chain: &mut Bare) -> u64 {
 
 /// The miner owns the hotkey. The pool has 1,000 TAO and 2,000 alpha, as in the public network's tests.
 fn with_moving_price(price: I96F32) -> Bare {
-    let mut genesis = genesis(&[]);
+    with_moving_price_under(Runtime::LATEST, price)
+}
+
+fn with_moving_price_under(runtime: &Runtime, price: I96F32) -> Bare {
+    let mut genesis = genesis_under(runtime, &[]);
     (genesis.subnets[0].tao, genesis.subnets[0].alpha) = (Tao::whole(1_000), Alpha::whole(2_000));
     let mut chain = start(&genesis);
     chain.edit(|state| subnets::update(state, 1, |subnet| subnet.moving_price = price));
@@ -239,8 +244,18 @@ fn collateral_outlasts_the_uid_and_counts_at_the_next_registration() {
 }
 
 #[test]
-fn a_purchase_below_the_moving_price_locks_exactly_the_requested_alpha() {
+fn a_purchase_below_the_moving_price_locks_all_that_it_buys() {
     let (mut chain, requested) = (with_moving_price(I96F32::ONE), Alpha::whole(100));
+    let had = balance(&chain);
+    chain.succeeds(MINER, add(requested));
+    assert!(stake(&chain) > requested && locked(&chain) == stake(&chain));
+    assert_eq!(had - balance(&chain), Tao::whole(100).units());
+}
+
+#[test]
+fn under_495_a_purchase_below_the_moving_price_leaves_the_surplus_free() {
+    let (mut chain, requested) =
+        (with_moving_price_under(Runtime::up_to(495), I96F32::ONE), Alpha::whole(100));
     let had = balance(&chain);
     chain.succeeds(MINER, add(requested));
     assert!(stake(&chain) > requested && locked(&chain) == requested);

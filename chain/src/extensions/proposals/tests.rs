@@ -48,6 +48,13 @@ impl Bare {
         self.ok(coldkey, Call::LockStake { hotkey, netuid, amount: Alpha::whole(tao) });
     }
 
+    /// Swaps a coldkey as an executed proposal does, which takes any successor.
+    fn swap_by_holders(&mut self, old: &str, new: &str) {
+        let swap = Call::SwapColdkey { old_coldkey: account(old), new_coldkey: account(new) };
+        let block = self.block;
+        self.change(|state| dispatch(state, &block, &HOLDERS, &swap)).expect("the swap succeeds");
+    }
+
     fn proposal(&self, number: u32) -> Proposal {
         proposals::proposal(&self.state, number).expect("it is stored")
     }
@@ -309,11 +316,7 @@ fn swapped_keys_lose_their_votes() {
     chain.ok("//Ferdie", Call::SwapHotkey { hotkey, new_hotkey: account("//new"), netuid: None });
     chain.ok("//Eve", Call::TryAssociateHotkey { hotkey });
     chain.ok("//Ferdie", vote(true));
-    let new_coldkey_hash = crate::ledger::swaps::coldkey_hash(&new_coldkey);
-    chain.ok("//Ferdie", Call::AnnounceColdkeySwap { new_coldkey_hash });
-    chain.ok("//fresh", Call::SetRejectLockedAlpha { enabled: false });
-    chain.run(2);
-    chain.ok("//Ferdie", Call::SwapColdkeyAnnounced { new_coldkey });
+    chain.ok("//Ferdie", Call::SwapColdkeyNow { new_coldkey });
     for thief in ["//val-b", "//Eve", "//Ferdie"] {
         chain.fails(thief, vote_as("//val-b", true), NonAssociatedColdKey);
     }
@@ -332,10 +335,8 @@ fn a_swapped_coldkey_keeps_no_vote_if_its_successor_has_a_lock_too() {
         if has_voted {
             chain.ok(old, vote(true));
         }
-        chain.ok(old, crate::extensions::swaps::tests::announce(new));
-        chain.ok(new, Call::SetRejectLockedAlpha { enabled: false });
-        chain.run(2);
-        chain.ok(old, crate::extensions::swaps::tests::swap_to(new));
+        chain.fails(old, Call::SwapColdkeyNow { new_coldkey: account(new) }, ActiveLockExists);
+        chain.swap_by_holders(old, new);
         chain.fails(old, vote(true), NoVoice);
         chain.ok(new, vote(false));
         chain.run(1);
@@ -352,11 +353,8 @@ fn a_swap_never_takes_away_a_vote_of_the_successor() {
                 chain.ok(old, vote(true));
             }
             chain.ok(new, vote(false));
-            chain.ok(old, crate::extensions::swaps::tests::announce(new));
-            chain.ok(new, Call::SetRejectLockedAlpha { enabled: false });
-            chain.run(2);
             let voice = chain.proposal(1).voice();
-            chain.ok(old, crate::extensions::swaps::tests::swap_to(new));
+            chain.swap_by_holders(old, new);
             assert_eq!(chain.tally(), [0, 20]);
             chain.fails(old, vote(true), NoVoice);
             chain.ok(new, vote(true));
@@ -372,13 +370,10 @@ fn a_vote_that_came_with_a_swap_does_not_gain_the_voice_of_the_next_swap() {
         let mut chain = proposed([set_kappa()]);
         for (old, aye) in [(first, true), (second, false)] {
             chain.ok(old, vote(aye));
-            chain.ok(old, crate::extensions::swaps::tests::announce("//Four"));
         }
-        chain.run(2);
         let larger = chain.tally().map(|voice| if voice == 11 { voice } else { 0 });
         for old in [first, second] {
-            chain.ok("//Four", Call::SetRejectLockedAlpha { enabled: false });
-            chain.ok(old, crate::extensions::swaps::tests::swap_to("//Four"));
+            chain.swap_by_holders(old, "//Four");
         }
         assert_eq!(chain.tally(), larger);
     }
@@ -411,10 +406,29 @@ fn a_stolen_hotkey_cannot_overrule_its_owner_and_is_swapped_in_safe_mode() {
 
 #[test]
 fn a_hotkey_cannot_leave_its_owner_with_the_voice_of_its_lockers() {
-    let (mut chain, hotkey, new_hotkey) = (locked(), account("//val-b"), account("//thief"));
-    chain.ok("//Ferdie", Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid: Some(ROOT), keep_stake: true });
-    chain.ok("//thief", Call::TryAssociateHotkey { hotkey: new_hotkey });
-    assert_eq!(stakes::owner(&chain.state, &new_hotkey), Some(account("//Ferdie")));
+    let (mut chain, hotkey) = (locked(), account("//thief"));
+    chain.ok("//Ferdie", Call::TryAssociateHotkey { hotkey });
+
+    let owners = chain.each([false, true], |chain, has_locker| {
+        if has_locker {
+            chain.lock("//Three", "//thief", 1_000);
+        }
+        chain.ok("//thief", Call::TryAssociateHotkey { hotkey });
+        stakes::owner(&chain.state, &hotkey)
+    });
+    assert_eq!(owners, [Some(hotkey), Some(account("//Ferdie"))]);
+}
+
+#[test]
+fn under_425_and_495_the_lockers_follow_a_swap_that_keeps_the_stake_and_bind_the_new_hotkey() {
+    let (hotkey, new_hotkey) = (account("//val-b"), account("//thief"));
+    for runtime in [425, 495] {
+        let mut chain = Bare { state: crate::testing::chain_of(runtime).state, block: block(1) };
+        chain.lock("//Two", "//val-b", 11_000);
+        chain.ok("//Ferdie", Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid: Some(ROOT), keep_stake: true });
+        chain.ok("//thief", Call::TryAssociateHotkey { hotkey: new_hotkey });
+        assert_eq!(stakes::owner(&chain.state, &new_hotkey), Some(account("//Ferdie")), "{runtime}");
+    }
 }
 
 #[test]

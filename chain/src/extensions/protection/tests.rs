@@ -7,9 +7,10 @@ use crate::{
         properties::{Bare, fast_chain},
         *,
     },
-    ledger::{channels::Channel, guards, swaps::coldkey_hash},
+    extensions::swaps::tests::{announce, swap_to},
+    ledger::{channels::Channel, guards},
     query,
-    testing::change,
+    testing::{chain_of, change},
 };
 use CallError::*;
 
@@ -30,7 +31,11 @@ fn freeze() -> Call {
 
 /// A chain with default parameters. `OWNER` has a guard with a daily limit of 100 TAO, and //Dave can freeze `OWNER`.
 fn guarded() -> Bare {
-    let mut chain = Bare { state: dev_state(), block: block(1) };
+    with_guard(dev_state())
+}
+
+fn with_guard(state: MemoryState) -> Bare {
+    let mut chain = Bare { state, block: block(1) };
     chain.ok(OWNER, guard(Some(100), Some("//Dave")));
     chain
 }
@@ -105,23 +110,41 @@ fn in_safe_mode_neurons_serve_and_commit() {
     }
 }
 
+/// Enters safe mode, in which a thief then uses up all that `OWNER` may tip.
+fn use_up_tips(chain: &mut MemoryChain) {
+    let remark = Call::Remark { bytes: Vec::new() };
+    assert_eq!(send(chain, "//Alice", Call::EnterSafeMode, Tao::ZERO), Ok(()));
+    assert_eq!(send(chain, OWNER, remark.clone(), Tao::whole(1)), Ok(()));
+    assert_eq!(send(chain, OWNER, remark, Tao::new(1)), Err(InvalidTransaction::Call(TipTooHigh)));
+}
+
+/// Checks that `OWNER` can send a call once, with a tip of up to 1 TAO.
+fn check_urgent(mut chain: MemoryChain, urgent: Call) {
+    let refused = Err(InvalidTransaction::Call(TipTooHigh));
+    assert_eq!(send(&mut chain, OWNER, urgent.clone(), Tao::new(1_000_000_001)), refused);
+    assert_eq!(send(&mut chain, OWNER, urgent.clone(), Tao::whole(1)), Ok(()));
+    assert!(send(&mut chain, OWNER, urgent, Tao::whole(1)).is_err());
+}
+
 #[test]
-fn a_thief_cannot_use_up_the_tip_of_a_freeze_or_a_swap() {
-    let (mut chain, refused) = (chain(), Err(InvalidTransaction::Call(TipTooHigh)));
-    let swap = crate::extensions::swaps::tests::swap_to("//fresh");
-    change(&mut chain, |state| with_network(state, |network| network.coldkey_swap_delay = 0));
-    assert_eq!(send(&mut chain, "//Alice", Call::EnterSafeMode, Tao::ZERO), Ok(()));
-    assert_eq!(send(&mut chain, OWNER, Call::Remark { bytes: Vec::new() }, Tao::whole(1)), Ok(()));
-    assert_eq!(send(&mut chain, OWNER, swap.clone(), Tao::new(1)), refused, "the swap is not announced yet");
-    assert_eq!(
-        send(&mut chain, OWNER, crate::extensions::swaps::tests::announce("//fresh"), Tao::ZERO),
-        Ok(())
-    );
-    for last in [freeze(), swap] {
-        let mut chain = chain.clone();
-        assert_eq!(send(&mut chain, OWNER, last.clone(), Tao::new(1_000_000_001)), refused);
-        assert_eq!(send(&mut chain, OWNER, last.clone(), Tao::whole(1)), Ok(()));
-        assert!(admit(&chain.state, 9, &with_tip(&chain, OWNER, last, Tao::whole(1))).is_err());
+fn a_thief_cannot_use_up_the_tip_of_a_freeze() {
+    let mut chain = chain();
+    use_up_tips(&mut chain);
+    check_urgent(chain, freeze());
+}
+
+#[test]
+fn under_425_and_495_a_thief_cannot_use_up_the_tip_of_an_announced_swap() {
+    for mut chain in [425, 495].map(chain_of) {
+        change(&mut chain, |state| with_network(state, |network| network.coldkey_swap_delay = 0));
+        use_up_tips(&mut chain);
+        let unannounced = send(&mut chain, OWNER, swap_to("//fresh"), Tao::new(1));
+        assert_eq!(unannounced, Err(InvalidTransaction::Call(TipTooHigh)));
+
+        assert_eq!(send(&mut chain, OWNER, announce("//fresh"), Tao::ZERO), Ok(()));
+        for urgent in [freeze(), swap_to("//fresh")] {
+            check_urgent(chain.clone(), urgent);
+        }
     }
 }
 
@@ -172,32 +195,62 @@ fn only_stricter_terms_hold_at_once() {
     cancelled.fails(OWNER, steal(11), GuardLimitExceeded);
 }
 
-#[test]
-fn a_rescuer_stops_a_swap_and_a_looser_guard_once() {
-    let (mut chain, new_coldkey) = (guarded(), account("//thief"));
-    chain.ok(OWNER, guard(None, None));
-    chain.ok(OWNER, Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&new_coldkey) });
-    let mut unnoticed = chain.clone();
+/// A thief has asked to remove the guard. Checks that its `swap` works 36,000 blocks later, unless the rescuer has
+/// frozen the coldkey, which works only once. Returns the chain after governance has ended the freeze.
+fn rescue(mut chain: Bare, swap: Call) -> Bare {
+    chain.clone().at(36_001).ok(OWNER, swap.clone());
     chain.clone().ok(OWNER, freeze());
     chain.ok("//Dave", freeze());
-    (chain.block.number, unnoticed.block.number) = (36_001, 36_001);
-    unnoticed.ok(OWNER, Call::SwapColdkeyAnnounced { new_coldkey });
-    chain.fails(OWNER, Call::SwapColdkeyAnnounced { new_coldkey }, ColdkeySwapDisputed);
+    chain.at(36_001).fails(OWNER, swap, ColdkeySwapDisputed);
     chain.ok("//Alice", Call::ResetColdkeySwap { coldkey: account(OWNER) });
     chain.fails("//Dave", freeze(), NotRescuer);
+    chain.fails(OWNER, steal(101), GuardLimitExceeded);
+    chain
+}
+
+#[test]
+fn a_rescuer_stops_a_swap_and_a_looser_guard_once() {
+    let (mut chain, swap) = (guarded(), Call::SwapColdkeyNow { new_coldkey: account("//thief") });
+    chain.ok(OWNER, guard(None, None));
+    rescue(chain, swap.clone()).fails(OWNER, swap, ColdkeyIsGuarded);
+}
+
+#[test]
+fn under_425_and_495_a_rescuer_stops_an_announced_swap() {
+    for runtime in [425, 495] {
+        let mut chain = with_guard(chain_of(runtime).state);
+        chain.ok(OWNER, guard(None, None));
+        chain.ok(OWNER, announce("//thief"));
+        rescue(chain, swap_to("//thief")).fails(OWNER, swap_to("//thief"), ColdkeySwapAnnouncementNotFound);
+    }
+}
+
+/// Checks that the limit of 100 TAO outlasts its pending removal if `signer` makes the call `freezing`.
+fn check_limit_stays(mut chain: Bare, signer: &str, freezing: Call) {
+    chain.ok(signer, freezing);
+    chain.at(36_001).ok("//Alice", Call::ResetColdkeySwap { coldkey: account(OWNER) });
     chain.fails(OWNER, steal(101), GuardLimitExceeded);
 }
 
 #[test]
 fn every_way_to_freeze_cancels_a_looser_guard() {
-    for (signer, freezing) in [(OWNER, Call::DisputeColdkeySwap), (OWNER, freeze()), ("//Dave", freeze())] {
-        let mut chain = guarded();
+    let mut chain = guarded();
+    chain.ok(OWNER, guard(None, None));
+    for signer in [OWNER, "//Dave"] {
+        check_limit_stays(chain.clone(), signer, freeze());
+    }
+}
+
+#[test]
+fn under_425_and_495_a_dispute_cancels_a_looser_guard_too() {
+    for runtime in [425, 495] {
+        let mut chain = with_guard(chain_of(runtime).state);
         chain.ok(OWNER, guard(None, None));
-        chain.ok(OWNER, crate::extensions::swaps::tests::announce("//thief"));
-        chain.ok(signer, freezing);
-        chain.block.number = 36_001;
-        chain.ok("//Alice", Call::ResetColdkeySwap { coldkey: account(OWNER) });
-        chain.fails(OWNER, steal(101), GuardLimitExceeded);
+        chain.ok(OWNER, announce("//thief"));
+        for (signer, freezing) in [(OWNER, Call::DisputeColdkeySwap), (OWNER, freeze()), ("//Dave", freeze())]
+        {
+            check_limit_stays(chain.clone(), signer, freezing);
+        }
     }
 }
 

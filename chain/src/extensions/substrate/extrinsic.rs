@@ -391,8 +391,7 @@ pub fn blake2_256(bytes: &[u8]) -> Hash {
 #[cfg(test)]
 mod tests {
     use super::{
-        Edition, Era, Extrinsic, MAX_DEPTH, MAX_ERA, MAX_TRANSACTION_BYTES, SPEC_VERSION,
-        TRANSACTION_VERSION,
+        Edition, Era, Extrinsic, MAX_DEPTH, MAX_ERA, MAX_TRANSACTION_BYTES, TRANSACTION_VERSION,
         calls::first_call,
         era,
         types::{MultiAddress, MultiSignature},
@@ -477,14 +476,16 @@ mod tests {
         let nonce = accounts::nonce(&chain.state, &key.account()) as u32;
         let bits = period.trailing_zeros().saturating_sub(1) as u16 | ((birth % period.max(1)) << 4) as u16;
         let era = if period == 0 { vec![0] } else { bits.encode() };
-        let extensions = [era, Compact(nonce).encode(), Compact(0u64).encode()].concat();
+        // The nonce, the tip, and the mode, with which the signature covers no hash of the metadata.
+        let extensions = [era, (Compact(nonce), Compact(0u64), false).encode()].concat();
+        let spec_version = Edition::of(&chain.state).spec_version();
         let genesis = chain.network.genesis;
         let next = chain.head.height + 1;
         let known =
             if birth + 1 == next { Some(chain.head.id) } else { blocks::recent(&chain.state, birth, next) };
         let birth_hash = known.expect("a recent block");
         let mut signed = [call.to_vec(), extensions.clone()].concat();
-        (SPEC_VERSION, TRANSACTION_VERSION, genesis, birth_hash).encode_to(&mut signed);
+        (spec_version, TRANSACTION_VERSION, genesis, birth_hash, None::<Hash>).encode_to(&mut signed);
         if signed.len() > 256 {
             signed = Blake2b::<U32>::digest(&signed).to_vec();
         }
@@ -492,7 +493,7 @@ mod tests {
         let head = (0x84u8, MultiAddress::Id(key.account()), signature).encode();
         let body = [head, extensions, call.to_vec()].concat();
         let bytes = [Compact(body.len() as u32).encode(), body].concat();
-        Extrinsic { genesis, spec_version: SPEC_VERSION, birth, birth_hash, bytes }
+        Extrinsic { genesis, spec_version, birth, birth_hash, bytes }
     }
 
     /// Encodes a call. `numbers` are the pallet index and the call index on the public network.
@@ -631,9 +632,10 @@ mod tests {
         let encrypted = |bytes| call([30, 1], vec![7u8; bytes]);
         assert!(cost(encrypted(30_000)).expect("a call") >= 7_500);
         assert_eq!(cost(encrypted(40_000)), Err(DecodeError::ExtrinsicTooLong(MAX_TRANSACTION_BYTES)));
-        let keep_subnets = |times| call([7, 122], (2u8, vec![1u16; times]));
-        assert!(cost(keep_subnets(2)).is_ok());
-        assert_eq!(cost(keep_subnets(15_000)), Err(DecodeError::PaddedCall));
+        // The subnets are a set, so the decoded call has only one.
+        let claim_root = |times| call([7, 121], vec![1u16; times]);
+        assert!(cost(claim_root(2)).is_ok());
+        assert_eq!(cost(claim_root(15_000)), Err(DecodeError::PaddedCall));
     }
 
     /// This test writes the same storage key and value as the SDK's own tests.

@@ -6,6 +6,7 @@ use crate::{
     extensions::choices::tests::*,
     hooks,
     ledger::work,
+    params::runtimes::Runtime,
 };
 use taonet_subnets::registration::work::{Challenge, meets};
 
@@ -94,7 +95,7 @@ fn a_proof_lasts_a_minute() {
 }
 
 #[test]
-fn one_way_stays_open_and_the_subnet_keeps_emitting() {
+fn one_way_stays_open() {
     let mut chain = network(&[]);
     for signer in [OWNER, "//Alice"] {
         chain.refuses(signer, set("registration_allowed", "false"), InvalidValue);
@@ -107,10 +108,28 @@ fn one_way_stays_open_and_the_subnet_keeps_emitting() {
         Call::BurnedRegister { netuid: 1, hotkey: account("//new") },
         SubNetRegistrationDisabled,
     );
+}
+
+/// Whether a subnet that takes proofs of work emits, with the burn as a second way and then without it.
+fn emits(runtime: &Runtime) -> [bool; 2] {
+    let mut chain = start(&genesis_under(runtime, &EASY));
     let pending = |chain: &Bare| subnets::state_of(&chain.state, 1).expect("subnet 1").pending.server;
-    let before = pending(&chain);
-    chain.next_block();
-    assert!(pending(&chain) > before);
+    ["true", "false"].map(|allows_burn| {
+        chain.succeeds(OWNER, set("registration_allowed", allows_burn));
+        let before = pending(&chain);
+        chain.next_block();
+        pending(&chain) > before
+    })
+}
+
+#[test]
+fn a_subnet_that_takes_only_proofs_does_not_emit() {
+    assert_eq!(emits(Runtime::LATEST), [true, false]);
+}
+
+#[test]
+fn under_495_a_subnet_that_takes_only_proofs_keeps_emitting() {
+    assert_eq!(emits(Runtime::up_to(495)), [true, true]);
 }
 
 /// The SDK works on the newest block, also if that block has a registration.

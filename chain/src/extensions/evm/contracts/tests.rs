@@ -18,15 +18,15 @@ use super::{
     wei,
 };
 use crate::{
-    AccountId, AxonInfo, Call, Event, Hash, PrometheusInfo, Reveal, dispatch,
+    AccountId, AxonInfo, Call, CallError, Event, Genesis, Hash, PrometheusInfo, Reveal, dispatch,
     ethereum::keccak,
     genesis::GenesisSubnet,
-    ledger::{accounts, params, subnets},
+    ledger::{accounts, baskets::ESCROW, params, subnets},
     memory::MemoryChain,
     params::ParamId,
     query,
     state::Overlay,
-    testing::{account, block, change, dev_genesis, key},
+    testing::{account, block, change, dev_genesis, genesis_of, key},
 };
 use std::collections::BTreeSet;
 use taonet_subnets::{
@@ -69,8 +69,10 @@ impl World {
     /// Creates three subnets, two of which have a price below 1. Subnet 1 has run an epoch in which its validators set
     /// different weights.
     fn new() -> World {
-        let mut genesis = dev_genesis();
-        genesis.params.insert("all_precompiles".to_owned(), true.into());
+        World::of(dev_genesis())
+    }
+
+    fn of(mut genesis: Genesis) -> World {
         for (netuid, tao) in [(2, Tao::whole(1_111)), (3, Tao::whole(2_777))] {
             let name = format!("copy{netuid}");
             genesis.subnets.push(GenesisSubnet { netuid, name, tao, ..genesis.subnets[0].clone() });
@@ -137,6 +139,11 @@ impl World {
         change(&mut self.chain, |state| state.apply(changes));
         self.checked.insert((self.precompile, signature.into()));
         execution.reason()
+    }
+
+    /// Checks that a function reverts with `error`.
+    fn reverts(&mut self, signature: &str, arguments: impl Output, error: CallError) {
+        assert_eq!(self.acts(ME, signature, &encoded(arguments)), error.to_string(), "{signature}");
     }
 
     /// Like [`World::reads`], for values that are not words yet.
@@ -208,6 +215,15 @@ fn every_function_agrees_with_the_ledger() {
     }
     for (precompile, signature, _) in functions() {
         assert!(world.checked.remove(&(*precompile, (*signature).into())), "{signature} has no check");
+    }
+}
+
+#[test]
+fn under_425_owners_have_other_setters_and_contracts_announce_their_swaps() {
+    let mut genesis = genesis_of(425);
+    genesis.params.insert("all_precompiles".to_owned(), true.into());
+    for part in [owners::setters_of_425, keys_and_locks::announced_swaps] {
+        part(&mut World::of(genesis.clone()));
     }
 }
 
@@ -369,8 +385,10 @@ fn stakes(world: &mut World) {
     world.reads("getTotalHotkeyStake(bytes32)", &[hotkey.0], &[world.worth(hotkey)]);
     let total = query::metagraph(&world.chain.state, 1).expect("a subnet")[1].alpha_stake;
     world.reads("getTotalAlphaStaked(bytes32,uint256)", &[hotkey.0, n(1)], &[n(total.units())]);
-    let other = account("//Two");
-    let stakers = [n(32), n(2), coldkey.min(other).0, coldkey.max(other).0];
+    // The holding of the hotkey's basket is a stake like any other.
+    let mut coldkeys = [coldkey, account("//Two"), ESCROW].map(|coldkey| coldkey.0);
+    coldkeys.sort_unstable();
+    let stakers = [&[n(32), n(3)], &coldkeys[..]].concat();
     world.reads("getAlphaStakedValidators(bytes32,uint256)", &[hotkey.0, n(1)], &stakers);
     world.set(ParamId::nominator_min_required_stake, 3_000_000);
     world.reads(

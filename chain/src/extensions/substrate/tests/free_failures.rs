@@ -7,18 +7,23 @@ use crate::{
     calls::tests::*,
     extensions::substrate::free_failures::{MAX_PER_BLOCK, MAX_PER_SIGNER},
     extrinsic::SPEC_VERSION,
+    genesis::GenesisNeuron,
     params::{
         revisions::{Revision, RuntimeName},
         runtimes::Runtime,
     },
-    testing::{change, extrinsic},
+    testing::{chain_of, change, extrinsic, genesis_of},
 };
 use parity_scale_codec::{Compact, Encode};
 use std::assert_matches;
 
 fn network(runtime: &Runtime, revision: Revision, settings: &str) -> MemoryChain {
-    let mut chain =
-        MemoryChain::new(&dev_genesis().with_runtime(runtime).with_revision(revision)).expect("it builds");
+    with_proxy(&dev_genesis().with_runtime(runtime).with_revision(revision), settings)
+}
+
+/// A network in which //Eve, who has no UID, is a proxy of //val-a.
+fn with_proxy(genesis: &Genesis, settings: &str) -> MemoryChain {
+    let mut chain = MemoryChain::new(genesis).expect("it builds");
     let grant = Call::AddProxy { delegate: account("//Eve"), proxy_type: ProxyType::Any, delay: 0 };
     change(&mut chain, |state| {
         call(state, 0, "//Alice", &pay("//val-a", 1_000_000_000)).expect("Alice is rich");
@@ -163,11 +168,11 @@ fn revision_2_and_native_transactions_are_refused_with_the_cause() {
 }
 
 #[test]
-fn outside_development_networks_only_a_registered_hotkey_fails_for_free() {
-    let mut restricted = dev_genesis();
+fn under_425_a_stranger_fails_for_free_only_on_a_development_network() {
+    let mut restricted = genesis_of(425);
     restricted.params.insert("restrict_dev".to_owned(), true.into());
 
-    for genesis in [Genesis { dev: false, ..dev_genesis() }, restricted] {
+    for genesis in [Genesis { dev: false, ..genesis_of(425) }, restricted] {
         let mut chain = MemoryChain::new(&genesis).expect("it builds");
         assert_eq!(fate(&mut chain, "//new", &encoded("set")), "refused HotKeyNotRegisteredInSubNet");
         assert_eq!(fate(&mut chain, "//val-a", &encoded("set a bad UID")), "failed UidVecContainInvalidOne");
@@ -175,25 +180,72 @@ fn outside_development_networks_only_a_registered_hotkey_fails_for_free() {
 }
 
 #[test]
+fn outside_development_networks_only_a_registered_hotkey_fails_for_free() {
+    let mut restricted = dev_genesis();
+    restricted.params.insert("restrict_dev".to_owned(), true.into());
+    let proxied =
+        [([16u8, 0, 0], account("//val-a"), None::<u8>).encode(), encoded("set a bad UID")].concat();
+
+    for (genesis, of_delegate) in [
+        (dev_genesis(), "reported"),
+        (Genesis { dev: false, ..dev_genesis() }, "refused"),
+        (restricted, "refused"),
+    ] {
+        let mut chain = with_proxy(&genesis, "");
+        assert_eq!(fate(&mut chain, "//Eve", &proxied), format!("{of_delegate} UidVecContainInvalidOne"));
+        assert_eq!(fate(&mut chain, "//val-a", &encoded("set a bad UID")), "failed UidVecContainInvalidOne");
+    }
+}
+
+/// The same call of `count` signers.
+fn flood(chain: &MemoryChain, count: usize, call: &[u8]) -> Vec<Transaction> {
+    Vec::from_iter((0..count).map(|n| extrinsic(chain, &format!("//flood-{n}"), SPEC_VERSION, call)))
+}
+
+/// Checks that the next block takes `most` of these transactions, and that a block with all of them is invalid.
+#[track_caller]
+fn check_room(start: &MemoryChain, flood: Vec<Transaction>, most: usize) {
+    let (mut block, _) = start.build(start.draft(flood.clone()));
+    assert_eq!(block.transactions.len(), most);
+    assert!(start.clone().apply(&block).is_ok());
+    block.header.transactions_root = crate::block::transactions_root(&flood);
+    block.transactions = flood;
+    assert_matches!(start.clone().apply(&block), Err(BlockError::Transaction(index, _)) if index == most);
+}
+
+#[test]
 fn a_block_has_few_free_failures_and_voters_refuse_more() {
-    let start = chain();
+    // The mempool refuses the weights of anybody without a permit.
+    let mut genesis = dev_genesis();
+    let validator = |n| {
+        let hotkey = account(&format!("//flood-{n}"));
+        GenesisNeuron { hotkey, coldkey: account("//Eve"), permit: true, history: None }
+    };
+    genesis.subnets[0].neurons.extend((0..=MAX_PER_BLOCK).map(validator));
+    let start = MemoryChain::new(&genesis).expect("it builds");
+    let failing = encoded("set a bad UID");
+
     let mut later = start.clone();
     let of_one = Vec::from_iter((0..=MAX_PER_SIGNER).map(|_| {
-        let next = extrinsic(&later, "//val-a", SPEC_VERSION, &encoded("set a bad UID"));
+        let next = extrinsic(&later, "//val-a", SPEC_VERSION, &failing);
         later.produce(vec![next.clone()]);
         next
     }));
-    let of_strangers = |count: usize, call: Vec<u8>| {
-        Vec::from_iter((0..count).map(|n| extrinsic(&start, &format!("//flood-{n}"), SPEC_VERSION, &call)))
-    };
+    check_room(&start, of_one, MAX_PER_SIGNER);
+    check_room(&start, flood(&start, MAX_PER_BLOCK + 1, &failing), MAX_PER_BLOCK);
+
+    // In a small block, the limit is an eighth of its cost.
+    genesis.limits.block_cost = 44_000;
+    let small = MemoryChain::new(&genesis).expect("it builds");
+    let longer = ([7u8, 0], 1u16, Vec::from_iter(100..170u16), vec![1u16; 70], 0u64).encode();
+    let all = flood(&small, MAX_PER_BLOCK, &longer);
+    let most = (5_500 / all[0].body.cost()) as usize;
+    check_room(&small, all, most);
+}
+
+#[test]
+fn under_425_few_long_rows_of_strangers_fail_for_free() {
+    let start = chain_of(425);
     let long = ([7u8, 0], 1u16, vec![3u16; 7_000], vec![1u16; 7_000], 0u64).encode();
-    let many = of_strangers(MAX_PER_BLOCK + 1, encoded("set"));
-    for (flood, most) in [(of_one, MAX_PER_SIGNER), (many, MAX_PER_BLOCK), (of_strangers(5, long), 4)] {
-        let (mut block, _) = start.build(start.draft(flood.clone()));
-        assert_eq!(block.transactions.len(), most);
-        assert!(start.clone().apply(&block).is_ok());
-        block.header.transactions_root = crate::block::transactions_root(&flood);
-        block.transactions = flood;
-        assert_matches!(start.clone().apply(&block), Err(BlockError::Transaction(index, _)) if index == most);
-    }
+    check_room(&start, flood(&start, 5, &long), 4);
 }

@@ -4,7 +4,7 @@ use crate::{
     Event::{BatchCompleted, BatchCompletedWithErrors, BatchInterrupted, ItemCompleted, ItemFailed, Sudid},
     calls::tests::*,
     extrinsic::SPEC_VERSION,
-    testing::{change, extrinsic},
+    testing::{chain_of, change, extrinsic},
 };
 use CallError::*;
 use parity_scale_codec::{Compact, Encode};
@@ -15,7 +15,10 @@ const FORCE: u8 = 4;
 const DONE: Event = Sudid { error: None };
 
 fn owned() -> MemoryChain {
-    let mut chain = chain();
+    with_owned_subnet(chain())
+}
+
+fn with_owned_subnet(mut chain: MemoryChain) -> MemoryChain {
     change(&mut chain, |state| {
         call(state, 0, "//Alice", &Call::RegisterNetwork { hotkey: account("//new") }).expect("subnet 2");
         with_network(state, |network| network.owner_hyperparam_rate_limit = 2);
@@ -58,32 +61,40 @@ const fn failed(error: CallError) -> Event {
     Sudid { error: Some(error) }
 }
 
+fn check_needs_root(mut chain: MemoryChain, call: &[u8]) {
+    assert_eq!(send(&mut chain, "//Alice", call), Err(BadOrigin), "{call:?}");
+    let events = send(&mut chain, "//Alice", &sudo(call)).expect("sudo succeeds");
+    assert_eq!(events.last(), Some(&DONE), "{call:?}");
+}
+
 #[test]
 fn the_sudo_key_is_root_only_inside_sudo() {
     let owner_key =
         hex::decode("658faa385070e074c85bf6b568cf055536e3e82152c8758267395fe524fbbd160100").expect("hex");
     let of_root = [
         admin(7, 5u64),
-        admin(30, 20u16),
         ([19u8, 74], 3u16).encode(),
         ([7u8, 120], 2u16).encode(),
         ([7u8, 128], account("//Bob")).encode(),
-        ([7u8, 71], account("//Charlie"), account("//fresh"), 0u64).encode(),
         ([0u8, 4], vec![(owner_key, account("//Bob").0.to_vec())]).encode(),
         vec![20, 1],
     ];
     for call in of_root {
-        let mut chain = owned();
-        assert_eq!(send(&mut chain, "//Alice", &call), Err(BadOrigin), "{call:?}");
-        let events = send(&mut chain, "//Alice", &sudo(&call)).expect("sudo succeeds");
-        assert_eq!(events.last(), Some(&DONE), "{call:?}");
+        check_needs_root(owned(), &call);
+    }
+}
+
+#[test]
+fn under_425_only_root_swaps_a_coldkey_and_calls_sudo_set_tempo() {
+    for call in [([7u8, 71], account("//Charlie"), account("//fresh"), 0u64).encode(), admin(30, 20u16)] {
+        check_needs_root(with_owned_subnet(chain_of(425)), &call);
     }
 }
 
 #[test]
 fn a_sudo_key_that_signs_as_owner_has_the_limits_of_an_owner() {
     let mut chain = owned();
-    let (immunity, cutoff) = (admin(13, 7u16), ([7u8, 140], 2u16, 2_000u32).encode());
+    let (immunity, cutoff) = (admin(13, 7u16), admin(97, 2_000u32));
     assert_eq!(send(&mut chain, "//Alice", &immunity), Ok(vec![was_set(ParamId::immunity_period, 7)]));
     assert_eq!(send(&mut chain, "//Alice", &immunity), Err(TxRateLimitExceeded));
     assert_eq!(
@@ -91,6 +102,9 @@ fn a_sudo_key_that_signs_as_owner_has_the_limits_of_an_owner() {
         Ok(vec![was_set(ParamId::immunity_period, 7), DONE])
     );
     assert_eq!(send(&mut chain, "//Alice", &admin(26, 990_000u64)), Err(BondsMovingAverageMaxReached));
+    let short = admin(30, 20u16);
+    assert_eq!(send(&mut chain, "//Alice", &short), Err(TempoOutOfBounds));
+    assert_eq!(send(&mut chain, "//Alice", &sudo(&short)), Ok(vec![was_set(ParamId::tempo, 20), DONE]));
     assert_eq!(send(&mut chain, "//Alice", &admin(30, 400u16)), Ok(vec![was_set(ParamId::tempo, 400)]));
     change(&mut chain, |state| with_network(state, |network| network.admin_freeze_window = u16::MAX));
     assert_eq!(send(&mut chain, "//Alice", &cutoff), Err(AdminActionProhibitedDuringWeightsWindow));
@@ -107,7 +121,6 @@ fn root_is_no_account() {
         ([7u8, 2], account("//val-a"), 1u16, 5_000_000_000u64).encode(),
         ([7u8, 59], account("//newer")).encode(),
         ([7u8, 92], 2u16).encode(),
-        ([7u8, 139], 2u16, 400u16).encode(),
         // `set_weights`, which has no fee outside `Sudo.sudo`.
         ([7u8, 0], 1u16, vec![0u16], vec![1u16], 0u64).encode(),
     ];
@@ -116,6 +129,34 @@ fn root_is_no_account() {
         assert_eq!(send(&mut chain, "//Alice", &sudo(&call)), Ok(vec![failed(BadOrigin)]), "{call:?}");
     }
     assert_eq!(send(&mut chain, "//Alice", &sudo(&([0u8, 0], vec![1u8]).encode())), Ok(vec![DONE]));
+}
+
+/// `SubtensorModule.set_tempo` and `set_activity_cutoff_factor`, for subnet 2.
+fn retired_calls() -> [Vec<u8>; 2] {
+    [([7u8, 139], 2u16, 400u16).encode(), ([7u8, 140], 2u16, 2_000u32).encode()]
+}
+
+#[test]
+fn the_retired_calls_of_an_owner_do_nothing_whatever_their_origin() {
+    let mut chain = owned();
+    let before = params::subnet(&chain.state, 2);
+    for call in retired_calls() {
+        assert_eq!(send(&mut chain, "//Alice", &call), Ok(vec![]));
+        assert_eq!(send(&mut chain, "//Alice", &sudo(&call)), Ok(vec![DONE]));
+    }
+    assert_eq!(params::subnet(&chain.state, 2), before);
+}
+
+#[test]
+fn under_425_only_the_owner_calls_set_tempo_and_root_sets_the_cutoff_in_the_freeze_window() {
+    let (mut chain, [tempo, cutoff]) = (with_owned_subnet(chain_of(425)), retired_calls());
+    assert_eq!(send(&mut chain, "//Alice", &sudo(&tempo)), Ok(vec![failed(BadOrigin)]));
+    assert_eq!(send(&mut chain, "//Alice", &tempo), Ok(vec![was_set(ParamId::tempo, 400)]));
+
+    change(&mut chain, |state| with_network(state, |network| network.admin_freeze_window = u16::MAX));
+    assert_eq!(send(&mut chain, "//Alice", &cutoff), Err(AdminActionProhibitedDuringWeightsWindow));
+    let set = was_set(ParamId::activity_cutoff_factor, 2_000);
+    assert_eq!(send(&mut chain, "//Alice", &sudo(&cutoff)), Ok(vec![set, DONE]));
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::{
     extrinsic::{Edition, SPEC_VERSION, TRANSACTION_VERSION, calls::RuntimeCall, types::Data},
     memory::MemoryChain,
     params::{ParamId, revisions::Revision},
-    testing::{body, chain, dev_genesis, extrinsic, key},
+    testing::{body, chain, chain_of, dev_genesis, extrinsic, genesis_of, key},
 };
 use parity_scale_codec::{Compact, Decode, Encode};
 use scale_info::{PortableRegistry, TypeDef, TypeDefPrimitive as Primitive, meta_type};
@@ -140,18 +140,20 @@ const EMPTY_REMARK: [u8; 3] = [0, 0, 0];
 
 #[test]
 fn only_a_corrected_network_takes_the_public_form() {
-    for (revision, expected) in
-        [(Revision::FIRST, Some(InvalidTransaction::BadSignature)), (Revision::LATEST, None)]
-    {
-        let genesis = crate::testing::under(revision, dev_genesis());
+    let refused = Some(InvalidTransaction::BadSignature);
+    for (genesis, edition, expected) in [
+        (dev_genesis(), Edition::Runtime608, None),
+        (dev_genesis(), Edition::NewerStorage, refused),
+        (genesis_of(425), Edition::OlderStorage, None),
+        (genesis_of(425).with_revision(Revision::FIRST), Edition::OlderStorage, refused),
+    ] {
         let (mut chain, key) = (MemoryChain::new(&genesis).expect("a preset"), key("//Alice"));
-        let unsent =
-            (Edition::OlderStorage.spec_version(), TRANSACTION_VERSION, [chain.genesis(); 2], None::<u8>);
+        let unsent = (edition.spec_version(), TRANSACTION_VERSION, [chain.genesis(); 2], None::<u8>);
         let with_mode = |mode: u8| {
             let extensions = [0, 0, 0, mode];
             let signature = key.sign_raw(&(EMPTY_REMARK, extensions, unsent).encode());
             let content = ([0x84u8, 0], key.account(), 0u8, signature.0, extensions, EMPTY_REMARK);
-            Transaction::from_extrinsic(received(&chain, Edition::OlderStorage, content.encode().encode()))
+            Transaction::from_extrinsic(received(&chain, edition, content.encode().encode()))
         };
         assert_eq!(with_mode(2), Err(DecodeError::ExtrinsicFormat));
         assert!(!with_mode(1).expect("well-formed").verify(), "the hash of the metadata is not signed");
@@ -163,8 +165,8 @@ fn only_a_corrected_network_takes_the_public_form() {
 }
 
 #[test]
-fn a_short_extrinsic_keeps_its_bytes_unless_the_metadata_has_the_mode() {
-    let chain = chain();
+fn under_425_a_short_extrinsic_keeps_its_bytes_unless_the_metadata_has_the_mode() {
+    let chain = chain_of(425);
     let transaction = extrinsic(&chain, "//Alice", SPEC_VERSION, &EMPTY_REMARK);
     assert_eq!(Edition::Short.show(&transaction), transaction.extrinsic().expect("one").bytes);
     assert_eq!(

@@ -8,10 +8,9 @@ use crate::{
         codec::Encode,
     },
     ledger::{added_params, emission, params, subnets},
-    memory::MemoryChain,
     params::{Param, Scope, revisions::Revision},
     state::Overlay,
-    testing::{account, call, chain_of, chain_of_revision, dev_genesis},
+    testing::{account, call, chain_of, chain_of_revision, dev_state},
 };
 
 type Item = (Vec<u8>, Vec<u8>);
@@ -24,13 +23,9 @@ fn write(state: &mut Overlay<'_>, items: Vec<Item>) -> Result<(), CallError> {
     call(state, 1, "//Alice", &Call::DevSetStorage { items }).map(drop)
 }
 
-fn newest() -> MemoryChain {
-    MemoryChain::new(&dev_genesis()).expect("a preset")
-}
-
 #[test]
 fn every_parameter_with_an_item_can_be_written() {
-    let base = crate::testing::chain().state;
+    let base = dev_state();
     for (param, name) in Param::all().filter_map(|param| Some((param, param.storage_item()?))) {
         let state = &mut Overlay::new(&base);
         assert_eq!(write(state, vec![item("MaxAllowedUids", 1u16, 100u16)]), Ok(()));
@@ -44,16 +39,16 @@ fn every_parameter_with_an_item_can_be_written() {
 }
 
 #[test]
-fn an_older_runtime_does_not_know_the_item_of_a_newer_parameter() {
+fn runtime_495_does_not_know_the_item_of_a_newer_parameter() {
     let items = vec![item("PoolLiquidityTaxBps", (), 5u16)];
     assert!(writes(&items, Edition::Runtime608).is_ok());
     assert!(writes(&items, Edition::NewerStorage).is_err());
-    assert_eq!(write(&mut Overlay::new(&newest().state), items), Err(CallError::InvalidValue));
+    assert_eq!(write(&mut Overlay::new(&chain_of(495).state), items), Err(CallError::InvalidValue));
 }
 
 #[test]
 fn several_items_are_written_together_or_not_at_all() {
-    let base = newest().state;
+    let base = dev_state();
     let (state, quarter) = (&mut Overlay::new(&base), 1u64 << 62);
     let split = [0, 0, quarter, quarter, u64::MAX - 2 * quarter];
     let items = vec![
@@ -96,7 +91,7 @@ fn the_first_revision_writes_no_parameter() {
 #[test]
 fn an_item_needs_its_runtime_and_its_subnet() {
     let old = chain_of(425).state;
-    let new = newest().state;
+    let new = dev_state();
     let split =
         |netuid: u16| item("SubnetEmissionWeights", netuid, vec![0, 0, 1u64 << 62, 1 << 62, u64::MAX / 2]);
 
@@ -120,7 +115,7 @@ fn the_low_alpha_value_may_equal_the_high_one() {
 
 #[test]
 fn the_last_lock_cost_can_be_written() {
-    let base = newest().state;
+    let base = dev_state();
     let state = &mut Overlay::new(&base);
     assert_eq!(write(state, vec![item("NetworkLastLockCost", (), 7u64)]), Ok(()));
     assert_eq!(subnets::creation(state).last_lock.units(), 7);

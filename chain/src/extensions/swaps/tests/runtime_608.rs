@@ -1,6 +1,6 @@
-//! Keys, child keys and proxies under runtime 608. //Ferdie owns //val-b, and has stake with it on root and subnet 1.
+//! Keys, child keys and proxies. //Ferdie owns //val-b, and has stake with it on root and subnet 1.
 
-use super::{announce, hotkey};
+use super::{announce, hotkey, swap_now};
 use crate::{
     ProxyType::{self, Any, Lending, NonTransfer, Staking, Validate},
     calls::{
@@ -17,10 +17,6 @@ const OLD: &str = "//Ferdie";
 
 fn network() -> Bare {
     Bare { state: chain().state, block: block(1) }
-}
-
-fn swap_now(new: &str) -> Call {
-    Call::SwapColdkeyNow { new_coldkey: account(new) }
 }
 
 fn allow(source: Option<&str>) -> Call {

@@ -5,7 +5,7 @@ use crate::{
     AccountId, Call, CallError,
     ethereum::Address,
     genesis::Spelled,
-    ledger::{contracts, epochs, records, subnets, swaps},
+    ledger::{contracts, epochs, records, subnets},
     memory::MemoryChain,
     params::revisions::Revision,
     state::Overlay,
@@ -40,8 +40,7 @@ pub(super) fn records(world: &mut World) {
     world.gives("getEmissionAccounting(uint16,bytes32)", (1u16, hotkey), expected);
 
     world.native("//Alice", &Call::SwapHotkey { hotkey, new_hotkey, netuid: Some(1) });
-    world.native("//Two", &Call::AnnounceColdkeySwap { new_coldkey_hash: swaps::coldkey_hash(&heir) });
-    world.native("//Two", &Call::DisputeColdkeySwap);
+    world.native("//Two", &Call::FreezeColdkey { coldkey: two });
     world.precompile = 0x805;
     world.native("//Alice", &Call::SwapColdkey { old_coldkey: two, new_coldkey: heir });
     assert_eq!(records::dispute(&world.chain.state, &two), None);

@@ -2,7 +2,7 @@
 
 use super::{AXON, ME, VALUE, World, encoded, in_wei, n, owners::own_a_subnet};
 use crate::{
-    AccountId, BatchMode, Call, Hash, Inner, PrometheusInfo, Reveal,
+    AccountId, BatchMode, Call, CallError, Hash, Inner, PrometheusInfo, Reveal,
     call::Identity,
     ethereum::Address,
     ledger::{baskets, children, commits, contracts, epochs, locks, stakes, subnets, swaps},
@@ -196,9 +196,7 @@ fn delegation(world: &mut World) {
 }
 
 fn moves_and_baskets(world: &mut World) {
-    let mut genesis = dev_genesis();
-    genesis.params.insert("all_precompiles".to_owned(), true.into());
-    world.chain = MemoryChain::new(&genesis).expect("it builds");
+    world.chain = MemoryChain::new(&dev_genesis()).expect("it builds");
     let (hotkey, other, me, bob) = (account("//val-b"), account("//val-a"), ME.account(), account("//Bob"));
     world.native("//Bob", &Call::Transfer { to: me, amount: Tao::whole(1_000) });
     stake(world, hotkey, 0);
@@ -271,8 +269,6 @@ fn trades(world: &mut World) {
         let call = Call::AddStakeBurn { hotkey, netuid: 1, amount: VALUE, limit };
         world.makes("addStakeBurn(bytes32,uint16,uint64,bool,uint64)", (hotkey, 1u16, VALUE, limit), &call);
     }
-    world.set(Id::num_root_claims, 0);
-    world.set(Id::root_claim_threshold, 0);
     world.mine(20);
     world.makes("claimRoot(uint16[])", vec![1u16], &Call::ClaimRoot { subnets: [1].into() });
     let min_received = Tao::ZERO;
@@ -377,19 +373,41 @@ fn allowances(world: &mut World) {
 
 fn key_swaps(world: &mut World) {
     own_a_subnet(world);
-    let ([hotkey, second, third, new_coldkey], me) =
+    let ([hotkey, second, third, heir], me) =
         (["//mine", "//second", "//third", "//heir"].map(account), ME.account());
-    for (param, value) in [(Id::tx_rate_limit, 0), (Id::hotkey_swap_interval, 0), (Id::coldkey_swap_delay, 3)]
+    for (param, value) in
+        [(Id::hotkey_swap_interval, 0), (Id::coldkey_swap_delay, 3), (Id::coldkey_swap_reannounce_delay, 2)]
     {
         world.set(param, value);
     }
-    world.set(Id::coldkey_swap_reannounce_delay, 0);
     world.precompile = 0x804;
     let call = Call::SwapHotkey { hotkey, new_hotkey: second, netuid: None };
     world.makes("swapHotkey(bytes32,bytes32,bool,uint16)", (hotkey, second, false, 9u16), &call);
     let call = Call::SwapHotkeyV2 { hotkey: second, new_hotkey: third, netuid: Some(4), keep_stake: true };
     let swapped_at = world.now().block.number;
     world.makes("swapHotkeyV2(bytes32,bytes32,bool,uint16,bool)", (second, third, true, 4u16, true), &call);
+
+    change(&mut world.chain, |state| contracts::put_code(state, ME, vec![0]));
+    let not_found = CallError::ColdkeySwapAnnouncementNotFound;
+    world.reverts("announceColdkeySwap(bytes32)", swaps::coldkey_hash(&heir), CallError::Deprecated);
+    for signature in
+        ["executeAnnouncedColdkeySwap(bytes32)", "clearColdkeySwapAnnouncement()", "disputeColdkeySwap()"]
+    {
+        world.reverts(signature, heir, not_found);
+    }
+
+    world.precompile = 0x805;
+    world.gives("getColdkeySwapStatus(bytes32)", me, [0u64; 5]);
+    world.gives("getLastHotkeySwapOnSubnet(bytes32,uint16)", (me, 4u16), swapped_at);
+    world.gives_plainly("getColdkeySwapDelays()", &[3, 2]);
+}
+
+/// Only for runtimes 425 and 495.
+pub(super) fn announced_swaps(world: &mut World) {
+    let (new_coldkey, me) = (account("//heir"), ME.account());
+    world.set(Id::coldkey_swap_delay, 3);
+    world.set(Id::coldkey_swap_reannounce_delay, 0);
+    world.precompile = 0x804;
     let new_coldkey_hash = swaps::coldkey_hash(&new_coldkey);
     let (announce, due) = (Call::AnnounceColdkeySwap { new_coldkey_hash }, world.now().block.number + 3);
     let of_a_key = world.acts(ME, "announceColdkeySwap(bytes32)", &[new_coldkey_hash.0]);
@@ -416,6 +434,4 @@ fn key_swaps(world: &mut World) {
     world.writes("disputeColdkeySwap()", &[], &Call::DisputeColdkeySwap);
     world.precompile = 0x805;
     world.gives("getColdkeySwapStatus(bytes32)", me, (true, due, new_coldkey_hash, true, disputed_at));
-    world.gives("getLastHotkeySwapOnSubnet(bytes32,uint16)", (me, 4u16), swapped_at);
-    world.gives_plainly("getColdkeySwapDelays()", &[3, 0]);
 }

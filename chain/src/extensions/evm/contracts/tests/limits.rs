@@ -4,12 +4,12 @@ use super::*;
 use crate::{
     CallError::{self, *},
     contracts, hooks,
-    testing::chain,
+    params::revisions::Revision,
+    testing::{chain, chain_of, genesis_of},
 };
 
 fn world(precompile: u16) -> World {
     let mut world = World { chain: chain(), precompile, checked: BTreeSet::new() };
-    world.native("//Bob", &Call::DevSetParam { netuid: None, param: ParamId::all_precompiles, value: 1 });
     world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
     world
 }
@@ -136,8 +136,8 @@ fn the_input_of_a_precompile_has_at_most_512_kib() {
 }
 
 #[test]
-fn a_network_with_only_the_first_precompiles_lacks_later_functions() {
-    let chain = crate::testing::chain_of_revision(crate::params::revisions::Revision::FIRST);
+fn under_425_a_network_with_only_the_first_precompiles_lacks_later_functions() {
+    let chain = MemoryChain::new(&genesis_of(425).with_revision(Revision::FIRST)).expect("it builds");
     let mut world = World { chain, precompile: 0x805, checked: BTreeSet::new() };
     world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
 
@@ -148,21 +148,30 @@ fn a_network_with_only_the_first_precompiles_lacks_later_functions() {
     assert_eq!(errors, [None, Some(InvalidPrecompileCall)]);
 }
 
-#[test]
-fn since_608_what_is_left_out_reverts_with_an_error_that_names_taonet() {
-    let left_out = [(0x804, "swapColdkey(bytes32)"), (0x814, "getGammaEnabled()")];
-    let errors = [crate::testing::chain(), crate::testing::chain()].map(|chain| {
-        let mut world = World { chain, precompile: 0, checked: BTreeSet::new() };
-        world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
-        left_out.map(|(precompile, signature)| {
-            world.precompile = precompile;
-            world.acts(ME, signature, &[n(1)])
-        })
-    });
+/// The reasons with which a function and a whole precompile revert that taonet leaves out.
+fn reasons_of_left_out(chain: MemoryChain) -> [String; 2] {
+    let mut world = World { chain, precompile: 0, checked: BTreeSet::new() };
+    world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
+    [(0x804, "swapColdkey(bytes32)"), (0x814, "getGammaEnabled()")].map(|(precompile, signature)| {
+        world.precompile = precompile;
+        world.acts(ME, signature, &[n(1)])
+    })
+}
 
-    let [older, newest] = errors;
-    assert_eq!(older, [InvalidPrecompileCall.to_string(), String::new()]);
-    assert!(newest.iter().all(|reason| reason.contains("taonet does not model")), "{newest:?}");
+#[test]
+fn what_is_left_out_reverts_with_an_error_that_names_taonet() {
+    let reasons = reasons_of_left_out(chain());
+    assert!(reasons.iter().all(|reason| reason.contains("taonet does not model")), "{reasons:?}");
+}
+
+#[test]
+fn under_425_and_495_what_is_left_out_does_not_exist() {
+    for runtime in [425, 495] {
+        assert_eq!(
+            reasons_of_left_out(chain_of(runtime)),
+            [InvalidPrecompileCall.to_string(), String::new()]
+        );
+    }
 }
 
 #[test]

@@ -1,12 +1,7 @@
 //! Checks the functions for Null consensus, collateral, proof of work and liquid alpha's mode.
 
 use super::{ME, World, owners::own_a_subnet};
-use crate::{
-    Call,
-    memory::MemoryChain,
-    params::{ParamId as Id, runtimes::Runtime},
-    testing::{account, dev_genesis},
-};
+use crate::{Call, params::ParamId as Id, testing::account};
 use taonet_subnets::amount::Alpha;
 
 pub(super) fn choices(world: &mut World) {
@@ -14,14 +9,6 @@ pub(super) fn choices(world: &mut World) {
     world.gives("getEpochConsensus(uint16)", 1u16, 0u16);
     world.gives("getNullPruningState(uint16)", 1u16, [0u16; 3]);
     world.gives("getSavedYumaValidatorLimit(uint16)", 1u16, [0u16; 2]);
-    let mut genesis = dev_genesis().with_runtime(Runtime::LATEST);
-    for netuid in [2, 3] {
-        let name = format!("copy{netuid}");
-        genesis.subnets.push(crate::genesis::GenesisSubnet { netuid, name, ..genesis.subnets[0].clone() });
-    }
-    genesis.params.insert("admin_freeze_window".to_owned(), 0.into());
-    world.chain = MemoryChain::new(&genesis).expect("it builds");
-    world.mine(25);
     own_a_subnet(world);
     let (netuid, hotkey, coldkey) = (4u16, account("//mine"), ME.account());
     let set = |param, value| Call::SetParam { netuid: Some(netuid), param, value };
@@ -40,6 +27,8 @@ pub(super) fn choices(world: &mut World) {
     let work = set(Id::pow_registration_allowed, 1);
     world.makes("setNetworkPowRegistrationAllowed(uint16,bool)", (netuid, true), &work);
     world.gives("getNetworkPowRegistrationAllowed(uint16)", netuid, true);
+    let no_burn = set(Id::registration_allowed, 0);
+    world.makes("setNetworkRegistrationAllowed(uint16,bool)", (netuid, false), &no_burn);
 
     world.precompile = 0x805;
     let (ratio, alpha, min_locked) = (2u128 << 64, Alpha::whole(1), Alpha::whole(3));

@@ -100,6 +100,8 @@ fn setters(world: &mut World) {
         (0x803, "setBondsResetEnabled(uint16,bool)", Id::bonds_reset_enabled, 1),
         (0x803, "setCommitRevealWeightsEnabled(uint16,bool)", Id::commit_reveal_enabled, 1),
         (0x803, "setCommitRevealWeightsInterval(uint16,uint64)", Id::reveal_period, 7),
+        (0x803, "setMinDifficulty(uint16,uint64)", Id::min_difficulty, 5),
+        (0x803, "setDifficulty(uint16,uint64)", Id::difficulty, 6),
         (0x803, "setImmunityPeriod(uint16,uint16)", Id::immunity_period, 7),
         (0x803, "setLiquidAlphaEnabled(uint16,bool)", Id::liquid_alpha_enabled, 1),
         (0x803, "setMaxAllowedUids(uint16,uint16)", Id::max_allowed_uids, 100),
@@ -109,14 +111,12 @@ fn setters(world: &mut World) {
         (0x803, "setMinAllowedWeights(uint16,uint16)", Id::min_allowed_weights, 7),
         (0x803, "setMinBurnV2(uint16,uint64)", Id::min_burn, 7),
         (0x803, "setOwnerCutAutoLockEnabled(uint16,bool)", Id::owner_cut_auto_lock, 1),
-        (0x803, "setOwnerCutEnabled(uint16,bool)", Id::owner_cut_enabled, 0),
         (0x803, "setOwnerImmuneNeuronLimit(uint16,uint16)", Id::immune_owner_uids_limit, 3),
         (0x803, "setRho(uint16,uint16)", Id::rho, 7),
         (0x803, "setServingRateLimit(uint16,uint64)", Id::serving_rate_limit, 7),
         (0x803, "setWeightsVersionKey(uint16,uint64)", Id::weights_version_key, 7),
         (0x803, "setYuma3Enabled(uint16,bool)", Id::yuma3_enabled, 0),
         (0x805, "setMinChildkeyTakePerSubnet(uint16,uint16)", Id::min_childkey_take, 7),
-        (0x805, "setRootClaimThreshold(uint16,uint64)", Id::root_claim_threshold, 7),
         (0x808, "setRecycleOrBurn(uint16,uint8)", Id::recycle_withheld, 1),
         (0x808, "setBurnHalfLife(uint16,uint16)", Id::burn_half_life, 7),
         (0x808, "setBurnIncreaseMultiplier(uint16,uint128)", Id::burn_increase_mult, 2 << 64),
@@ -127,7 +127,7 @@ fn setters(world: &mut World) {
         world.writes(signature, &[n(4), n(value)], &set(param, value));
     }
     world.gives("getBurnConfig(uint16)", 4u16, (7u16, 2u128 << 64));
-    let capacity = [64, 100, 64, 100, 2, 10, 3, 7, 0, 0, 1, 2].map(n);
+    let capacity = [64, 100, 64, 100, 2, 10, 3, 7, 1, 0, 1, 2].map(n);
     world.reads("getSubnetCapacityConfig(uint16)", &[n(4)], &capacity);
     let call = Call::SetAlphaValues { netuid: 4, low: 40_000, high: 50_000 };
     world.makes("setAlphaValues(uint16,uint16,uint16)", [4u16, 40_000, 50_000], &call);
@@ -138,25 +138,41 @@ fn setters(world: &mut World) {
     world.gives("getMechanismEmissionSplit(uint16)", 4u16, (true, split));
 }
 
+/// Checks that a setter refuses the owner's value 0 as its native call does.
+fn refuses(world: &mut World, signature: &str, param: Id, error: CallError) {
+    let native =
+        dispatch(&mut Overlay::new(&world.chain.state), &world.now().block, &ME.account(), &set(param, 0));
+    assert_eq!(native, Err(error), "{signature}");
+    world.reverts(signature, [4u16, 0], error);
+}
+
+/// The setters in which an owner's rights under runtime 425 differ from today's.
+pub(super) fn setters_of_425(world: &mut World) {
+    own_a_subnet(world);
+    for (signature, param) in [
+        ("setDifficulty(uint16,uint64)", Id::difficulty),
+        ("setMinDifficulty(uint16,uint64)", Id::min_difficulty),
+        ("setNetworkRegistrationAllowed(uint16,bool)", Id::registration_allowed),
+    ] {
+        refuses(world, signature, param, CallError::BadOrigin);
+    }
+    world.makes("setOwnerCutEnabled(uint16,bool)", (4u16, false), &set(Id::owner_cut_enabled, 0));
+    let capacity = [64, 256, 64, 100, 2, 10, 1, 65_535, 0, 1, 1, 1].map(n);
+    world.reads("getSubnetCapacityConfig(uint16)", &[n(4)], &capacity);
+    world.precompile = 0x805;
+    world.makes("setRootClaimThreshold(uint16,uint64)", (4u16, 7u64), &set(Id::root_claim_threshold, 7));
+}
+
 /// The setters that an owner calls in vain.
 fn settings(world: &mut World) {
     own_a_subnet(world);
     let before = params::subnet(&world.chain.state, 4);
-    for (signature, param) in [
-        ("setDifficulty(uint16,uint64)", Id::difficulty),
-        ("setKappa(uint16,uint16)", Id::kappa),
-        ("setMinDifficulty(uint16,uint64)", Id::min_difficulty),
-        ("setNetworkRegistrationAllowed(uint16,bool)", Id::registration_allowed),
-    ] {
-        let native = dispatch(
-            &mut Overlay::new(&world.chain.state),
-            &world.now().block,
-            &ME.account(),
-            &set(param, 0),
-        );
-        assert_eq!(native, Err(CallError::BadOrigin), "{signature}");
-        assert!(world.acts(ME, signature, &encoded([4u16, 0])).starts_with("BadOrigin"), "{signature}");
-    }
+    refuses(world, "setKappa(uint16,uint16)", Id::kappa, CallError::BadOrigin);
+    refuses(world, "setOwnerCutEnabled(uint16,bool)", Id::owner_cut_enabled, CallError::Deprecated);
+    world.precompile = 0x805;
+    let error = CallError::InvalidRootClaimThreshold;
+    refuses(world, "setRootClaimThreshold(uint16,uint64)", Id::root_claim_threshold, error);
+    world.precompile = 0x803;
     for name in ["setMinBurn", "setMaxBurn", "setWeightsSetRateLimit"] {
         assert_eq!(world.acts(ME, &format!("{name}(uint16,uint64)"), &encoded([4u16, 7])), "");
     }
@@ -176,7 +192,7 @@ fn settings(world: &mut World) {
     world.gives("getSubnetFlowState(uint16)", 2u16, (user, protocol));
 }
 
-/// The constants are those of subtensor's runtime 425.
+/// The constants are those of subtensor's runtime.
 fn network(world: &mut World) {
     own_a_subnet(world);
     let (lock, min_lock) = (subnets::creation(&world.chain.state).last_lock.units(), 100_000_000_000);

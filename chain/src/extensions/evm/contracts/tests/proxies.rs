@@ -49,7 +49,7 @@ fn grants(world: &mut World) {
     world.makes("removeProxy(bytes32,uint8,uint32)", (delegate, 0u16, 7u32), &remove);
     world.makes("removeProxies()", 0u16, &Call::RemoveProxies);
     assert_eq!(world.acts(ME, "pokeDeposit()", &[]), "");
-    let unknown_type = world.acts(ME, "addProxy(bytes32,uint8,uint32)", &encoded((delegate, 23u16, 0u32)));
+    let unknown_type = world.acts(ME, "addProxy(bytes32,uint8,uint32)", &encoded((delegate, 24u16, 0u32)));
     assert!(unknown_type.starts_with("InvalidPrecompileCall"), "{unknown_type}");
 }
 
@@ -145,8 +145,7 @@ fn the_first_revision_cannot_pass_register_to_a_proxy() {
     let real = account("//Alice");
     let register = ([7u8, 6], 1u16, [0u64; 2], vec![0u8; 32], account("//new"), real).encode();
     for (revision, error) in [(Revision::FIRST, "UndecodableCall"), (Revision::LATEST, "NotProxy")] {
-        let mut genesis = crate::testing::under(revision, dev_genesis());
-        genesis.params.insert("all_precompiles".to_owned(), true.into());
+        let genesis = crate::testing::under(revision, dev_genesis());
         let chain = MemoryChain::new(&genesis).expect("it builds");
         let mut world = World { chain, precompile: 0x80b, checked: BTreeSet::new() };
         world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
@@ -157,9 +156,7 @@ fn the_first_revision_cannot_pass_register_to_a_proxy() {
 #[test]
 fn a_contract_makes_no_development_call_even_as_a_proxy_of_governance() {
     let mut genesis = dev_genesis();
-    for flag in ["all_precompiles", "restrict_dev"] {
-        genesis.params.insert(flag.to_owned(), true.into());
-    }
+    genesis.params.insert("restrict_dev".to_owned(), true.into());
     let chain = MemoryChain::new(&genesis).expect("it builds");
     let mut world = World { chain, precompile: 0x80b, checked: BTreeSet::new() };
     world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
@@ -170,7 +167,7 @@ fn a_contract_makes_no_development_call_even_as_a_proxy_of_governance() {
     let take_over = ([0u8, 4], vec![(key, ME.account().encode())]).encode();
     let in_sudo = [&[12, 0], &take_over[..]].concat();
     assert!(
-        crate::extrinsic::request::Request::decode(&in_sudo, crate::extrinsic::Edition::Short, None)
+        crate::extrinsic::request::Request::decode(&in_sudo, crate::extrinsic::Edition::Runtime608, None)
             .is_some(),
         "it is valid without a proxy"
     );
@@ -189,9 +186,7 @@ fn a_contract_makes_no_development_call_even_as_a_proxy_of_governance() {
 
 #[test]
 fn a_contract_cannot_swap_a_coldkey_that_has_a_guard() {
-    let mut genesis = crate::testing::dev_genesis();
-    genesis.params.insert("all_precompiles".to_owned(), true.into());
-    let chain = MemoryChain::new(&genesis).expect("it builds");
+    let chain = crate::testing::chain();
     let mut world = World { chain, precompile: 0x80b, checked: BTreeSet::new() };
     world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
     world.native("//Ferdie", &Call::SetGuard { daily: None, rescuer: Some(account("//Dave")) });
