@@ -228,8 +228,8 @@ fn an_announcement_can_be_replaced_disputed_and_ended() {
     for base in [425, 495].map(|runtime| chain_of(runtime).state) {
         let mut state = Overlay::new(&base);
         announced(&mut state);
-        // The swap is possible from block 100 on. The announcement can be replaced 7,200 blocks after that, without another
-        // payment.
+        // The swap is possible from block 100 on. The announcement can be replaced 7,200 blocks after that, without
+        // another payment.
         let balance = accounts::balance(&state, &account("//Alice"));
         call(&mut state, 7_300, "//Alice", &announce("//other")).expect("works");
         assert_eq!(accounts::balance(&state, &account("//Alice")), balance);
