@@ -120,7 +120,7 @@ pub(crate) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
 
 /// Whether the limit on the hotkeys in use applies to a call that can add one.
 fn is_limited(state: &dyn StateRead, origin: &AccountId, call: &Call) -> bool {
-    if old_rules::staking::limits_other_hotkeys(state) {
+    if old_rules::keys::limits_other_hotkeys(state) {
         return true;
     }
 
@@ -146,7 +146,7 @@ pub(super) fn check_room_for_lock(
     coldkey: &AccountId,
     hotkey: &AccountId,
 ) -> Result<(), CallError> {
-    let has_room = old_rules::staking::limits_other_hotkeys(state)
+    let has_room = old_rules::keys::limits_other_hotkeys(state)
         || stakes::uses_fewer(state, coldkey, hotkey, MAX_HOTKEYS / 2);
     ensure(has_room, CallError::TooManyStakingHotkeys)
 }
@@ -171,14 +171,13 @@ pub(super) fn try_associate(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey
 }
 
 /// Whether `owner` can lose `hotkey` without harm. Three conditions must hold. The owner has no stake with the hotkey.
-/// The hotkey is neither a neuron nor the owner hotkey of any subnet. The hotkey has no voting power, that is, no root
-/// stake is locked for it.
-///
-/// A UID on root is ignored, because anybody can register a hotkey without an owner there.
+/// The hotkey is neither a neuron nor the owner hotkey of any subnet, including root. The hotkey has no voting power,
+/// that is, no root stake is locked for it.
 fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) -> bool {
     let has_stake = stakes::netuids_of_stake(state, hotkey, owner).next().is_some();
+    let ignores_root = old_rules::keys::ignores_slot_on_root(state);
     let has_role = subnets::netuids(state).into_iter().any(|netuid| {
-        let has_slot = netuid != ROOT && neurons::uid(state, netuid, hotkey).is_some();
+        let has_slot = !(netuid == ROOT && ignores_root) && neurons::uid(state, netuid, hotkey).is_some();
         has_slot || subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*hotkey))
     });
 

@@ -308,7 +308,7 @@ pub(crate) fn uses_fewer(
         return true;
     }
 
-    let is_old = old_rules::staking::limits_other_hotkeys(state);
+    let is_old = old_rules::keys::limits_other_hotkeys(state);
     let chosen = if is_old { Vec::new() } else { auto_stake_hotkeys(state, coldkey) };
     let is_used = |hotkey: &&AccountId| {
         owner(state, hotkey) == Some(*coldkey)
@@ -601,7 +601,7 @@ pub(crate) fn follow_swap(
     if replaces && STAKING.contains(state, &(*coldkey, *old)) {
         STAKING.remove(state, &(*coldkey, *old));
     } else if !has_room_to_follow(state, coldkey, new) {
-        let keeps_old = old_rules::staking::limits_other_hotkeys(state)
+        let keeps_old = old_rules::keys::limits_other_hotkeys(state)
             || !STAKING.contains(state, &(*coldkey, *old))
             || stakes_beside(state, coldkey, old, netuid);
         if keeps_old {
@@ -620,7 +620,7 @@ fn has_room_to_follow(state: &dyn StateRead, coldkey: &AccountId, new: &AccountI
 
     // Only the list counts. A staker that stays behind on root gets shares in the basket of `new` during the swap.
     has_room(state, coldkey, new, MAX_HOTKEYS / 2)
-        && (old_rules::staking::limits_other_hotkeys(state)
+        && (old_rules::keys::limits_other_hotkeys(state)
             || has_room(state, coldkey, new, most_in_use)
             || hotkeys_in_use(state, coldkey).len() < most_in_use)
 }

@@ -16,6 +16,20 @@ use crate::{
 };
 use taonet_subnets::amount::Tao;
 
+/// The maximum number of locks, over all subnets, that an old swap with `keep_stake` pays for.
+const MAX_LOCKS_WITHOUT_STAKE: usize = 1_000;
+
+/// The subnet of the first lock that is one too many for such a swap. From there on, locks stay and cost nothing.
+pub(crate) fn netuid_of_first_excess_lock(
+    state: &dyn StateRead,
+    netuids: &[u16],
+    old: &AccountId,
+) -> Option<u16> {
+    let mut netuid_of_each_lock =
+        netuids.iter().flat_map(|netuid| locks::lockers(state, *netuid, old).map(|_| *netuid));
+    netuid_of_each_lock.nth(MAX_LOCKS_WITHOUT_STAKE)
+}
+
 fn is_old(state: &dyn StateRead) -> bool {
     lacks(state, Correction::KeySwapChecks)
 }

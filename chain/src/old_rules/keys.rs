@@ -1,6 +1,6 @@
-//! How keys, child keys and proxies differ under runtimes 425 and 495. Each comment describes the old behavior.
+//! How keys, child keys and proxies differ under old runtimes and revisions. Each comment describes the old behavior.
 
-use super::predates;
+use super::{Correction, lacks, predates};
 use crate::{
     call::{Call, ProxyType},
     crypto::AccountId,
@@ -27,6 +27,17 @@ flags! {
     /// A real account pays for its delegate even if the proxy refuses the call, and that delegate needs an account.
     /// The mempool does not look into a batch of free calls.
     has_first_proxies before RevisedProxies;
+}
+
+flags! {
+    /// The limit on the hotkeys that a coldkey uses applies to every call that names a new one, except `move_lock`. It
+    /// does not count auto-stake hotkeys. In a swap on one subnet, a stake stays if and only if its coldkey's list has
+    /// 256 hotkeys, and a choice for auto-stake always moves.
+    limits_other_hotkeys until HotkeyLimit;
+    /// A hotkey swap that keeps the stake pays for up to 1,000 locks. Only runtimes 425 and 495 move them.
+    counts_staying_locks until StayingLocks;
+    /// A hotkey can leave an owner that has registered it on root. Under runtime 425, anybody can do that for free.
+    ignores_slot_on_root until PaidRootSlot;
 }
 
 /// Whether a proxy may create a pure account or carry the MEV shield: the three broad types may, besides `Any`.

@@ -18,10 +18,6 @@ flags! {
     root_needs_no_stake until StakeForRoot;
     /// The small dividends of a replaced member of root keep waiting, until the block step recycles them.
     keeps_small_dividends until ReplacedMembersDust;
-    /// The limit on the hotkeys that a coldkey uses applies to every call that names a new one, except `move_lock`. It
-    /// does not count auto-stake hotkeys. In a swap on one subnet, a stake stays if and only if its coldkey's list has
-    /// 256 hotkeys, and a choice for auto-stake always moves.
-    limits_other_hotkeys until HotkeyLimit;
 }
 
 /// The old checks of a new take. The range is checked last, and only at the end towards which the take moves.

@@ -344,3 +344,14 @@ fn a_takeover_reports_the_new_owner_hotkey_before_the_new_owner() {
         [vec![changed.clone()], vec![Event::SubnetOwnerHotkeySet { netuid: 1, hotkey }, changed]]
     );
 }
+
+#[test]
+fn a_stolen_hotkey_cannot_take_the_slot_on_root_that_its_owner_has_bought() {
+    let hotkey = account("//stolen");
+    let owners = old_and_new(|chain| {
+        chain.must(STAKER, Call::RootRegister { hotkey });
+        chain.must("//stolen", Call::TryAssociateHotkey { hotkey });
+        stakes::owner(&chain.state, &hotkey)
+    });
+    assert_eq!(owners, [Some(hotkey), Some(account(STAKER))]);
+}

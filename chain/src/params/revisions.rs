@@ -90,6 +90,7 @@ corrections! {
     6 HotkeyLimit "The limits on a coldkey's hotkeys apply as in subtensor: one with 256 can still swap a hotkey.";
     6 TakeoverEvent "The takeover of a subnet also emits `SubnetOwnerHotkeySet`.";
     6 StayingLocks "A hotkey swap that keeps the stake pays no fee for the locks, which stay too.";
+    6 PaidRootSlot "A hotkey cannot become its own owner if its coldkey has bought it a slot on root.";
 }
 
 impl Correction {

@@ -142,9 +142,8 @@ fn a_hotkey_can_leave_only_an_owner_that_does_not_use_it() {
     let associate = |hotkey| Call::TryAssociateHotkey { hotkey: account(hotkey) };
     let mut state = Overlay::new(&base);
     call(&mut state, 1, "//Eve", &associate("//key")).expect("works");
-    // Neither the stake of others nor a UID on root stops the hotkey from removing its owner.
+    // The stake of others does not stop the hotkey from removing its owner.
     stakes::increase(&mut state, 0, &account("//key"), &account("//Alice"), Alpha::new(1));
-    call(&mut state, 101, "//Eve", &Call::RootRegister { hotkey: account("//key") }).expect("works");
     call(&mut state, 102, "//key", &associate("//key")).expect("works");
     assert_eq!(stakes::owner(&state, &account("//key")), Some(account("//key")));
     assert!(!stakes::owned_hotkeys(&state, &account("//Eve")).contains(&account("//key")));

@@ -62,9 +62,6 @@ const PER_CHANGED_REQUEST: u64 = 3;
 /// The cost of updating one parent's list of children.
 const PER_PARENT: u64 = 10;
 
-/// The maximum number of locks, over all subnets, that move in a swap with `keep_stake`.
-const MAX_LOCKS_WITHOUT_STAKE: usize = 1_000;
-
 /// A request to replace the hotkey `old` by `new`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Swap<'a> {
@@ -121,10 +118,14 @@ pub(crate) fn count(
 fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostMeter) -> Staying {
     let netuids = swap.netuids(state);
 
-    // With `keep_stake`, find the subnet of the first lock that is one too many. From there on, all locks stay.
-    let mut netuid_of_each_lock =
-        netuids.iter().flat_map(|netuid| locks::lockers(state, *netuid, swap.old).map(|_| *netuid));
-    let locks = if swap.keep_stake { netuid_of_each_lock.nth(MAX_LOCKS_WITHOUT_STAKE) } else { None };
+    // If the stake stays, so do all locks.
+    let locks = if !swap.keep_stake {
+        None
+    } else if old_rules::keys::counts_staying_locks(state) {
+        old_rules::hotkey_swaps::netuid_of_first_excess_lock(state, &netuids, swap.old)
+    } else {
+        Some(ROOT)
+    };
 
     for &netuid in &netuids {
         if neurons::uid(state, netuid, swap.old).is_some() {
@@ -466,7 +467,7 @@ fn move_roles(state: &mut Overlay<'_>, netuid: u16, swap: &Swap<'_>, now: u64) -
     locks::swap_hotkey(state, netuid, old, new, now);
     voting_power::rename(state, netuid, old, new);
     for coldkey in Vec::from_iter(stakes::auto_stakers(state, netuid, old)) {
-        let follows = old_rules::staking::limits_other_hotkeys(state)
+        let follows = old_rules::keys::limits_other_hotkeys(state)
             || stakes::follow_swap(state, netuid, &coldkey, old, new, swap.netuid.is_none());
         if follows {
             stakes::set_auto_stake(state, &coldkey, netuid, new);

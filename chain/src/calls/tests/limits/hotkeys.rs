@@ -294,15 +294,19 @@ fn a_swap_without_the_stake_moves_the_links_that_fit_a_block() {
 #[test]
 fn a_swap_without_the_stake_neither_moves_locks_nor_pays_for_them() {
     let hotkey = account("//val-b");
-    let mut chain = network("");
-    chain.ok("//Two", Call::LockStake { hotkey, netuid: 1, amount: Alpha::whole(1) });
 
-    let swap = swap_without_stake();
-    let cost = crate::calls::count_entries(&chain.state, &chain.block, &account("//Ferdie"), &swap, u64::MAX);
-    chain.ok("//Ferdie", swap);
-    assert_eq!(Vec::from_iter(locks::lockers(&chain.state, 1, &hotkey)), [account("//Two")]);
-    // The 8 neurons cost 3 each. Only a lock that moves costs a fee (peripherals.md section 3).
-    assert_eq!(cost, Ok(24));
+    // The 8 neurons cost 3 each. Only a lock that moves costs a fee (peripherals.md section 3), except in revision 5.
+    for (revision, expected) in [(Revision::LATEST, 24), ("5".parse().expect("a revision"), 44)] {
+        let mut chain = network_under(revision, "");
+        chain.ok("//Two", Call::LockStake { hotkey, netuid: 1, amount: Alpha::whole(1) });
+
+        let swap = swap_without_stake();
+        let cost =
+            crate::calls::count_entries(&chain.state, &chain.block, &account("//Ferdie"), &swap, u64::MAX);
+        chain.ok("//Ferdie", swap);
+        assert_eq!(Vec::from_iter(locks::lockers(&chain.state, 1, &hotkey)), [account("//Two")]);
+        assert_eq!(cost, Ok(expected), "revision {revision}");
+    }
 }
 
 #[test]
