@@ -25,6 +25,7 @@ pub mod maturity;
 pub mod split;
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use serde::{Deserialize, Serialize};
 
 use crate::{
     amount::{Alpha, Tao},
@@ -200,6 +201,18 @@ pub struct Terms {
     pub excess: U96F32,
 }
 
+impl Terms {
+    /// The TAO and the alpha for the pool, rounded down to base units.
+    pub fn liquidity(&self) -> (Tao, Alpha) {
+        (Tao::new(self.tao_in.to_u64()), Alpha::new(self.alpha_in.to_u64()))
+    }
+
+    /// The TAO that buys alpha, rounded down to base units.
+    pub fn excess_tao(&self) -> Tao {
+        Tao::new(self.excess.to_u64())
+    }
+}
+
 /// The input of [`terms`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TermsInput {
@@ -259,6 +272,42 @@ pub struct Accrual {
     pub root: Alpha,
     /// If [`root_sells`] is false, root's part goes here instead. This alpha is taken out of circulation.
     pub recycled: Alpha,
+}
+
+/// The alpha that a subnet's next epoch will pay out. It is part of the state and of the genesis file.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
+)]
+#[serde(deny_unknown_fields, default)]
+pub struct Pending {
+    /// For miners.
+    pub server: Alpha,
+    /// For validators and their nominators.
+    pub validator: Alpha,
+    /// For root's stakers.
+    pub root: Alpha,
+    /// For the owner.
+    pub owner: Alpha,
+}
+
+impl Pending {
+    /// Adds what one block has set aside.
+    pub fn add(&mut self, accrual: &Accrual) {
+        self.owner = self.owner.saturating_add(accrual.owner);
+        self.server = self.server.saturating_add(accrual.server);
+        self.validator = self.validator.saturating_add(accrual.validator);
+        self.root = self.root.saturating_add(accrual.root);
+    }
+
+    /// The alpha that the epoch distributes. This is all pending alpha except the owner's cut.
+    pub fn for_epoch(&self) -> Alpha {
+        self.server.saturating_add(self.validator).saturating_add(self.root)
+    }
+
+    /// The alpha that validators share after the miners have earned `mined`. They also get what no miner has earned.
+    pub fn for_validators(&self, mined: Alpha) -> Alpha {
+        self.server.saturating_add(self.validator).saturating_sub(mined)
+    }
 }
 
 /// Only for runtime 425: splits the alpha that a subnet emits in one block. Today's rule is [`split::Split::divide`].

@@ -28,6 +28,8 @@ use taonet_subnets::{
     yuma::schedule::Counters,
 };
 
+pub use taonet_subnets::emission::Pending;
+
 tables! {
     DISSOLUTIONS: Table<u16, Dissolution> = 25, "The subnets that are currently being dissolved.";
     SUBNETS: Table<u16, Subnet> = 30, "The rarely changing part of each subnet.";
@@ -96,29 +98,6 @@ pub struct SubnetState {
     pub registrations: Registrations,
     /// Totals since the genesis.
     pub totals: Totals,
-}
-
-/// The alpha that a subnet's next epoch will pay out.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
-)]
-#[serde(deny_unknown_fields, default)]
-pub struct Pending {
-    /// For miners.
-    pub server: Alpha,
-    /// For validators and their nominators.
-    pub validator: Alpha,
-    /// For root's stakers.
-    pub root: Alpha,
-    /// For the owner.
-    pub owner: Alpha,
-}
-
-impl Pending {
-    /// The alpha that the epoch distributes. This is all pending alpha except the owner's cut.
-    pub fn for_epoch(&self) -> Alpha {
-        self.server.saturating_add(self.validator).saturating_add(self.root)
-    }
 }
 
 /// The emission that a subnet received in one block.

@@ -210,8 +210,7 @@ fn inject(
 ) {
     let netuid = live.netuid;
     let subnet = &mut live.subnet;
-    let mut tao_in = Tao::new(terms.tao_in.to_u64());
-    let mut alpha_in = Alpha::new(terms.alpha_in.to_u64());
+    let (mut tao_in, mut alpha_in) = terms.liquidity();
 
     // Only runtime 425 has no reservoir. It adjusts the pool's weights before the purchase, so that the new liquidity
     // does not move the price. If that is impossible, the pool gets none.
@@ -223,7 +222,7 @@ fn inject(
     // The TAO that does not become liquidity buys alpha, while the reserves still have their old values.
     subnet.last.excess = Tao::ZERO;
     subnet.last.root_sold = Tao::ZERO;
-    let excess = Tao::new(terms.excess.to_u64());
+    let excess = terms.excess_tao();
     let Purchase { spent, bought, refused } = chain_buy(state, live, rule, excess, reservoir.is_none(), left);
 
     // The TAO in a pool is held in the subnet's account.
@@ -349,11 +348,7 @@ fn set_aside(live: &mut LoadedSubnet, accrual: Accrual, observer: &mut dyn StepO
     observer.note(StepEvent::SetAside { netuid: live.netuid, emission: subnet.last.alpha_out, accrual });
 
     // The pending amounts grow block by block, until the epoch pays them out.
-    let pending = &mut subnet.pending;
-    pending.owner = pending.owner.saturating_add(accrual.owner);
-    pending.server = pending.server.saturating_add(accrual.server);
-    pending.validator = pending.validator.saturating_add(accrual.validator);
-    pending.root = pending.root.saturating_add(accrual.root);
+    subnet.pending.add(&accrual);
 
     // To recycle alpha is to take it out of circulation, so that it can be emitted again.
     subnet.recycle(accrual.recycled);

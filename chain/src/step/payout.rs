@@ -103,7 +103,7 @@ fn divide(
 
     // Validators also get what no miner has earned.
     let mined = earnings.iter().map(|earned| earned.incentive).fold(Alpha::ZERO, Alpha::saturating_add);
-    let validators = pending.server.saturating_add(pending.validator).saturating_sub(mined);
+    let validators = pending.for_validators(mined);
     let paid =
         dividends::divide(validators, pending.root, &Vec::from_iter(claims.values().copied()), recycled);
 

@@ -1,7 +1,12 @@
 //! The inputs, outputs and intermediate results of an epoch (yuma.md sections 3 to 8).
 
+use borsh::{BorshDeserialize, BorshSerialize};
+
 use super::Rows;
-use crate::fixed::{I32F32, I64F64};
+use crate::{
+    emission::split::apportion,
+    fixed::{I32F32, I64F64},
+};
 
 /// The parameters that an epoch needs. `stake_threshold` and `tao_weight` are global; the others belong to one subnet.
 ///
@@ -103,7 +108,7 @@ pub struct Neuron {
 }
 
 /// The weights and bonds of one neuron in one mechanism.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Ballot {
     /// The block in which the weights were last set or, with commit-reveal, committed.
     pub last_update: u64,
@@ -145,6 +150,14 @@ pub struct Output {
     pub server_emission: Vec<u64>,
     /// The payment for dividends, in RAO.
     pub validator_emission: Vec<u64>,
+}
+
+impl Output {
+    /// Divides the miners' `budget` by incentive, to the last unit. All get 0 if nobody has an incentive.
+    pub fn miner_payments(&self, budget: u64) -> Vec<u64> {
+        let shares = self.exact_incentive.iter().map(|share| share.to_bits().unsigned_abs().into());
+        apportion(budget, &Vec::from_iter(shares))
+    }
 }
 
 /// Declares the steps with their names in traces and golden vectors.

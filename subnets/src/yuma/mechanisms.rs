@@ -147,9 +147,7 @@ pub fn funded_epochs(
         let mut output = run(mechanism, part);
         merge(&mut emitted, &output.emission, u64::saturating_add);
 
-        // `apportion` divides a budget in proportion to the shares, and hands out the rounding remainder too.
-        let shares = output.exact_incentive.iter().map(|share| share.to_bits().unsigned_abs().into());
-        output.server_emission = apportion(budgets[mechanism], &Vec::from_iter(shares));
+        output.server_emission = output.miner_payments(budgets[mechanism]);
         output
     });
 
