@@ -64,11 +64,11 @@ main)
     echo "passed${1:+ those named $*}. Skipped: the exhaustive tests, the page in a browser, and the other suites \
 of \`make help\`; see docs/contributing/testing.md." ;;
 exhaustive)
-    need_tests --tests -- --ignored --skip ::alone_ "$@"
-    cargo_test --tests -- --ignored --skip ::alone_ "$@" ;;
+    need_tests --tests -- --ignored --skip ::alone_ --skip exercise_ "$@"
+    cargo_test --tests -- --ignored --skip ::alone_ --skip exercise_ "$@" ;;
 alone)
-    need_tests --tests -- --ignored --skip ::exhaustive_ "$@"
-    cargo_test --tests -- --ignored --skip ::exhaustive_ --test-threads 1 "$@" ;;
+    need_tests --tests -- --ignored --skip ::exhaustive_ --skip exercise_ "$@"
+    cargo_test --tests -- --ignored --skip ::exhaustive_ --skip exercise_ --test-threads 1 "$@" ;;
 widths)
     for columns in 60 120; do
         echo "widths: the guide in $columns columns" >&2
@@ -89,6 +89,7 @@ hosts)
     within 20 sh scripts/test/hosts.sh "$@"
     within 10 sh scripts/test/hosts-vanish.sh ;;
 model | image | cluster | vendored) within 20 sh "scripts/test/$suite.sh" "$@" ;;
+exercises) within 30 sh scripts/test/exercises.sh ;;
 install | arm) within 120 sh "scripts/test/$suite.sh" "$@" ;;
 localnet)
     # shellcheck disable=SC2046 # root needs no word
