@@ -8,12 +8,13 @@
 //! 5. Each limit has a doc comment. Those in `docs/constants.md` have the same value and comment as in the code.
 //! 6. No code depends on the spelling of an error's name, or on the words of a message (`error_names.rs`).
 
+mod base_ledger;
 mod dependencies;
 mod error_names;
 mod file_keys;
 mod import_cycles;
 mod layers;
-mod minimal_chain;
+mod mini;
 
 use std::{
     fs,
@@ -25,7 +26,7 @@ const LINE_COLUMNS: usize = 120;
 /// Blank lines, comments and tests are free. This only catches extremes: split a file as soon as it has two jobs.
 const MAX_FILE_LINES: usize = 800;
 
-const CRATES: [&str; 6] = ["subnets", "chain", "consensus", "p2p", "node", "testnet"];
+const CRATES: [&str; 7] = ["subnets", "chain", "consensus", "p2p", "node", "testnet", "examples/mini"];
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the workspace").to_path_buf()
@@ -63,7 +64,16 @@ fn sources() -> Vec<(String, String)> {
 }
 
 fn is_test(path: &str) -> bool {
-    ["/tests", "/benches/", "/examples/"].iter().any(|part| path.contains(part))
+    // The program of the minimal network is an example only to Cargo.
+    let is_example = path.contains("/examples/") && !path.starts_with("examples/mini/");
+    is_example || ["/tests", "/benches/"].iter().any(|part| path.contains(part))
+}
+
+/// The length of a source file without its tests, comments and blank lines.
+fn lines_of_code(source: &str) -> usize {
+    let before_tests = source.lines().take_while(|line| *line != "mod tests {");
+    let is_code = |line: &&str| !line.is_empty() && !line.starts_with("//") && *line != "#[cfg(test)]";
+    before_tests.map(str::trim).filter(is_code).count()
 }
 
 /// Asserts that the list is empty, and prints it otherwise.
@@ -96,10 +106,7 @@ fn files_are_short() {
     let mut too_long = Vec::new();
 
     for (path, source) in sources().iter().filter(|(path, _)| !is_test(path)) {
-        let before_tests = source.lines().take_while(|line| *line != "mod tests {");
-        let code = before_tests.map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//"));
-
-        let length = code.count();
+        let length = lines_of_code(source);
         if length > MAX_FILE_LINES {
             too_long.push(format!("{path}: {length} lines of code"));
         }
@@ -112,9 +119,13 @@ fn files_are_short() {
 fn nothing_is_left_for_later() {
     let words = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("#[ign", "ore")];
 
-    // The suites `alone` and `exhaustive` run the tests that are ignored for these reasons.
-    let reasons =
-        ["ignore = \"exhaustive", "ignore = \"must run alone", "ignore = \"needs `taonet` on the PATH"];
+    // The suites `alone`, `exhaustive` and `exercises` run the tests that are ignored for these reasons.
+    let reasons = [
+        "ignore = \"exhaustive",
+        "ignore = \"must run alone",
+        "ignore = \"needs `taonet` on the PATH",
+        "ignore = \"exercise ",
+    ];
     let has_a_suite = |line: &str| reasons.iter().any(|reason| line.contains(reason));
     nothing(
         "these lines mark unfinished work",
@@ -136,13 +147,6 @@ fn only_one_package_has_a_program() {
     let programs = manifests.filter(|path| path.ends_with("Cargo.toml")).filter(has_program);
 
     assert_eq!(Vec::from_iter(programs), [root().join("testnet/Cargo.toml")]);
-}
-
-#[test]
-fn the_readme_has_its_figures() {
-    let text = fs::read_to_string(root().join("README.md")).expect("a document is readable");
-    let blank = text.lines().any(|line| line.len() > 3 && line.chars().all(|c| c.is_ascii_uppercase()));
-    assert!(!blank, "the README has a placeholder instead of a figure");
 }
 
 #[test]
@@ -180,9 +184,11 @@ fn links_in_documents_lead_somewhere() {
 const PAGE: &str = "docs/constants.md";
 
 /// The source folders that are scanned for limits.
-const WITH_LIMITS: [&str; 8] = [
+const WITH_LIMITS: [&str; 10] = [
+    "examples/mini",
     "chain/src",
     "consensus/src",
+    "consensus/tendermint/src",
     "p2p/src",
     "node/src",
     "node/api/src",

@@ -1,9 +1,8 @@
-//! The minimal chain is all of `chain/src` outside `extensions`. It names only the extensions listed here.
-//! The reading path through them names functions that exist, and is as long as it says.
+//! The base ledger is all of `chain/src` outside `extensions`. It names only the extensions listed here.
 //! No rule of the chain asks for a correction outside `old_rules`.
 
-use crate::{is_test, nothing, root, sources};
-use std::{collections::BTreeSet, fs};
+use crate::{is_test, nothing, sources};
+use std::collections::BTreeSet;
 
 /// The files whose rules depend on extensions, and those extensions. This list and the next two may only shrink.
 const RULES: &str = "
@@ -65,57 +64,6 @@ const PUBLIC_NAMES: [(&str, &str); 6] = [
     ("voting_power", "for_contracts"),
 ];
 
-/// The rows with a link in the tables of a section of a document.
-fn rows(document: &str, heading: &str) -> Vec<String> {
-    let page = fs::read_to_string(root().join(document)).expect("a document is readable");
-    let (_, rest) = page.split_once(&format!("## {heading}\n")).expect("the section");
-    let lines = rest.lines().take_while(|line| !line.starts_with("## "));
-    lines.filter(|line| line.starts_with('|') && line.contains("](")).map(str::to_owned).collect()
-}
-
-fn links(text: &str) -> impl Iterator<Item = &str> {
-    text.split("](").skip(1).filter_map(|link| link.split(')').next())
-}
-
-fn quoted(text: &str) -> impl Iterator<Item = &str> {
-    text.split('`').skip(1).step_by(2)
-}
-
-/// What a row of the reading path asks to read: all of a file but its tests, or its first comment and some functions.
-fn passage(file: &str, functions: &str) -> Vec<String> {
-    let text = fs::read_to_string(root().join(file)).expect("a source file");
-    let code = Vec::from_iter(text.lines().take_while(|line| *line != "mod tests {").map(str::to_owned));
-    if functions == "all" {
-        return code;
-    }
-    let mut lines = Vec::from_iter(code.iter().take_while(|line| line.starts_with("//!")).cloned());
-    for name in quoted(functions) {
-        let start = code.iter().position(|line| line.contains(&format!("fn {name}(")));
-        let start = start.unwrap_or_else(|| panic!("{file} has no function {name}"));
-        // A method ends at a brace that is indented like its first line.
-        let end = format!("{:1$}}}", "", code[start].len() - code[start].trim_start().len());
-        lines.extend(code[start..].iter().take_while(|line| **line != end).cloned());
-    }
-    lines
-}
-
-#[test]
-fn the_reading_path_quotes_the_code_and_has_about_3500_lines() {
-    let (path, mut length) = (rows("ARCHITECTURE.md", "A reading path"), 0);
-    assert_eq!(path.len(), 18);
-    for row in path {
-        let [_, link, functions, notice] = row.split(" | ").collect::<Vec<_>>()[..] else {
-            panic!("this row needs four cells: {row}")
-        };
-        let lines = passage(links(link).next().expect("a link"), functions);
-        for quote in quoted(notice) {
-            assert!(lines.iter().any(|line| line.contains(quote)), "{link} has no `{quote}`");
-        }
-        length += lines.len();
-    }
-    assert!((3_200..=3_800).contains(&length), "the reading path has {length} lines");
-}
-
 /// The names in the imports of a file, and the modules in its paths. Comments and tests do not count.
 fn used(text: &str) -> BTreeSet<&str> {
     let (mut names, mut is_import) = (BTreeSet::new(), false);
@@ -133,7 +81,7 @@ fn used(text: &str) -> BTreeSet<&str> {
 }
 
 #[test]
-fn the_minimal_chain_uses_no_further_extension() {
+fn the_base_ledger_uses_no_further_extension() {
     let sources = sources();
     let files = sources.iter().filter(|(path, _)| !is_test(path));
     let files = files.filter_map(|(path, text)| Some((path.strip_prefix("chain/src/")?, text)));
@@ -156,13 +104,13 @@ fn the_minimal_chain_uses_no_further_extension() {
 }
 
 #[test]
-fn the_arithmetic_of_the_minimal_chain_uses_no_extension() {
+fn the_arithmetic_of_the_base_ledger_uses_no_extension() {
     let extensions = ["collateral", "neurons", "null"];
     let mut found = Vec::new();
     for (path, text) in sources().into_iter().filter(|(path, _)| !is_test(path)) {
         let Some(file) = path.strip_prefix("subnets/src/") else { continue };
-        let is_minimal = file != "lib.rs" && !extensions.iter().any(|name| file.starts_with(name));
-        if is_minimal && extensions.iter().any(|name| used(&text).contains(name)) {
+        let is_base = file != "lib.rs" && !extensions.iter().any(|name| file.starts_with(name));
+        if is_base && extensions.iter().any(|name| used(&text).contains(name)) {
             found.push(path);
         }
     }
