@@ -1,4 +1,4 @@
-//! A whole node in one file: a database, a network, and the loop that joins both to `Replica::step`.
+//! How to embed a node in your own program: a database, a network, and the loop that joins both to `Replica::step`.
 //!
 //! These commands start four authorities, which make blocks and pay an epoch every five seconds. Ctrl-C stops them.
 //!

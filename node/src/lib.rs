@@ -9,7 +9,7 @@
 //!
 //! Where to begin: [`config`] has the settings, and [`spawn`] starts a node. `driver.rs` is the main loop, and
 //! [`store`] is the database. `rpc/` serves the API that `api/proto/taonet/v1/node.proto` describes, and [`client`] is
-//! the client for it. `examples/small_node.rs` is a whole node in one file.
+//! the client for it. `examples/small_node.rs` shows how to embed a node in a program of your own.
 //!
 //! A first reader can skip two folders. `endpoints/` serves the official SDK, Ethereum's tools and browsers.
 //! `operations/` has health, logs and the aids for development.

@@ -1,7 +1,7 @@
 //! Tests of calls: their effects, and their errors. The errors must occur in the same order as on the public network.
 //!
 //! This file tests the table of errors, and the calls that `dispatch.rs` executes itself: transfers, batches and
-//! development calls. The submodules test the other calls of the minimal chain, one family each.
+//! development calls. The submodules test the other calls of the base ledger, one family each.
 //!
 //! The rows passed to `check_errors` follow the order of the call's checks. So each row gets further through the checks
 //! than the rows before it.

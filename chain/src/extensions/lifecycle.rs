@@ -1,4 +1,4 @@
-//! What the extensions forget, rename, count and check when the minimal chain changes or checks its own tables.
+//! What the extensions forget, rename, count and check when the base ledger changes or checks its own tables.
 //!
 //! An extension that stores something for a subnet or a neuron adds a line to these functions. They use only the
 //! extensions' tables, so the ledger can call them. The cost of a call's entries is counted in `restrictions.rs`.

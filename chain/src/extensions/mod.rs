@@ -1,10 +1,10 @@
-//! What was added to the minimal chain. A first reader can skip this folder.
+//! What was added to the base ledger. A first reader can skip this folder.
 //!
 //! Each subject has a folder. Its `mod.rs` has the calls, `tables.rs` the tables, and `tests.rs` the tests. A subject
 //! without calls has its tables in `mod.rs`. `calls/dispatch.rs` routes the calls, and `ledger/mod.rs` lists the
 //! tables.
 //!
-//! The minimal chain asks all extensions through three files: `hooks.rs` has what they add to admission and to a block,
+//! The base ledger asks all extensions through three files: `hooks.rs` has what they add to admission and to a block,
 //! `restrictions.rs` what they forbid and what they cost, and `lifecycle.rs` what they forget, rename and check.
 
 pub mod hooks;

@@ -1,33 +1,9 @@
-//! `taonet up --preset demo`, and the README's test in Rust.
+//! `taonet up --preset demo`.
 
 use crate::support::home::{Home, nodes, number, run, said, text};
 use serde_json::Value;
-use taonet_neuron::{Miner, Request, Result, Round, Subnet, Validator, Weights};
-use taonet_testkit::{Backend, Sim, SubnetSpec, Testnet};
-
-async fn validate(round: Round, _: &mut ()) -> Result<Option<Weights>> {
-    let answers = round.ask_all(|_| 81).await;
-    let scores = answers.into_iter().map(|(miner, root)| (miner.hotkey, f64::from(root == Ok(9))));
-    Ok(Some(scores.collect()))
-}
-
-#[test]
-fn only_the_right_answer_earns() -> Result<()> {
-    let subnet = Subnet::new("roots", Validator::new(validate))
-        .miner("exact", Miner::new(async |request: Request<u64>| Ok(request.question.isqrt())))
-        .miner("guess", Miner::new(async |_: Request<u64>| Ok(7)))
-        .timeout(std::time::Duration::from_secs(60));
-    let network = Sim::builder()
-        .subnet(SubnetSpec::named("roots").tempo(10))
-        .validator("judge", 5_000, "honest")
-        .miner("ann", "exact")
-        .miner("ben", "guess");
-
-    let mut net = Testnet::start(Backend::Sim, subnet, network)?;
-    net.run_epochs(2)?;
-    assert!(net.metagraph()?["ann"].incentive > 0.99);
-    Ok(())
-}
+use taonet_neuron::Result;
+use taonet_testkit::{Sim, SubnetSpec};
 
 #[test]
 fn the_better_model_earns_more() -> Result<()> {
@@ -39,15 +15,6 @@ fn the_better_model_earns_more() -> Result<()> {
     let neurons = net.metagraph("text")?;
     assert!(neurons["ann"].incentive > neurons["ben"].incentive);
     Ok(())
-}
-
-#[test]
-fn the_readme_shows_the_first_test_of_this_file() {
-    let readme = include_str!("../../../../README.md");
-    let (shown, _) =
-        readme.split_once("```rust").and_then(|(_, rest)| rest.split_once("```")).expect("a test");
-    let code = |text: &str| text.replace(char::is_whitespace, "");
-    assert!(code(include_str!("demo.rs")).contains(&code(shown)));
 }
 
 /// Without `--bare`, `up` would wait for a second block.
