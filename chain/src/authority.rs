@@ -2,20 +2,15 @@
 //!
 //! Rules:
 //! 1. An authority set is a list of accounts, each with a voting power. The set's hash depends on the list's order.
-//! 2. A quorum is *more than two thirds* of all power; a blocking minority is *more than one third*.
-//! 3. With equal powers, the proposer of a round is the authority at index `(height + round) mod n`. With unequal
-//!    powers, `hash(genesis, height, round) mod total_power` selects the proposer. An authority's chance of being
-//!    selected is then proportional to its power.
-//! 4. A set is chosen in one of two modes ([`ConsensusMode`]). The consensus algorithm uses only the resulting set, and
+//! 2. What a quorum is, and who proposes, are rules of Tendermint ([`Authorities`]).
+//! 3. A set is chosen in one of two modes ([`ConsensusMode`]). The consensus algorithm uses only the resulting set, and
 //!    does not depend on the mode.
-//!
-//! Deviation: CometBFT selects proposers by priorities, which it must store from round to round. This chain computes
-//! the proposer without storing anything.
 
 use crate::crypto::{AccountId, Domain, Hash};
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
+use taonet_tendermint::Authorities;
 
 /// The account of an authority; the same key is its identity on the peer-to-peer network.
 pub type AuthorityId = AccountId;
@@ -115,7 +110,7 @@ impl AuthoritySet {
 
     /// The power of an account; 0 if it is not an authority.
     pub fn power(&self, id: &AuthorityId) -> u64 {
-        self.list.iter().find(|authority| authority.id == *id).map_or(0, |authority| authority.power)
+        Authorities::power(self, id)
     }
 
     /// The position of an account in the list.
@@ -125,50 +120,41 @@ impl AuthoritySet {
 
     /// The sum of all powers.
     pub fn total(&self) -> u128 {
-        self.list.iter().map(|authority| u128::from(authority.power)).sum()
+        Authorities::total(self)
     }
 
     /// Whether `power` is more than two thirds of the total.
     pub fn is_quorum(&self, power: u128) -> bool {
-        power * 3 > self.total() * 2
+        Authorities::is_quorum(self, power)
     }
 
     /// Whether `power` is more than one third of the total. A group with that much power is assumed to include an
     /// honest authority.
     pub fn is_blocking(&self, power: u128) -> bool {
-        power * 3 > self.total()
+        Authorities::is_blocking(self, power)
     }
 
     /// The proposer of `round` at `height` on the network with this genesis hash; `None` only for the empty set.
     pub fn proposer(&self, genesis: &Hash, height: u64, round: u32) -> Option<AuthorityId> {
-        let first = self.list.first()?;
-
-        // Think of the authorities as adjacent segments of a line, each as long as its power. Pick a position on
-        // that line: in turn if all powers are equal, otherwise pseudo-randomly.
-        let equal = self.list.iter().all(|authority| authority.power == first.power);
-        let mut position = if equal {
-            (u128::from(height) + u128::from(round)) % self.list.len() as u128 * u128::from(first.power)
-        } else {
-            let seed = Hash::of_value(Domain::PROPOSER, &(genesis, height, round));
-            let (draw, _) = seed.0.split_at(16);
-            u128::from_be_bytes(draw.try_into().unwrap_or_default()) % self.total()
-        };
-
-        // The proposer is the authority whose segment contains the position.
-        for authority in &self.list {
-            let power = u128::from(authority.power);
-            if position < power {
-                return Some(authority.id);
-            }
-            position -= power;
-        }
-
-        None
+        Authorities::proposer(self, genesis, height, round)
     }
 
     /// The hash of the set. Headers contain this hash so that light clients can verify the set.
     pub fn hash(&self) -> Hash {
         Hash::of_value(Domain::AUTHORITIES, self)
+    }
+}
+
+impl Authorities for AuthoritySet {
+    type Id = AuthorityId;
+    type Hash = Hash;
+
+    fn powers(&self) -> impl Iterator<Item = (AuthorityId, u64)> {
+        self.list.iter().map(|authority| (authority.id, authority.power))
+    }
+
+    fn seed(genesis: &Hash, height: u64, round: u32) -> [u8; 32] {
+        Hash::of_value(Domain::PROPOSER, &(genesis, height, round)).0
     }
 }
 

@@ -1,6 +1,6 @@
 //! Votes, proposals, certificates and evidence.
 //!
-//! The algorithm that produces these messages is in the crate `consensus`. The types are here because blocks contain
+//! The algorithm that produces these messages is in the crate `tendermint`. The types are here because blocks contain
 //! them.
 //!
 //! Rules:
@@ -23,6 +23,8 @@ use crate::{
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeSet;
 
+pub use taonet_tendermint::VoteKind;
+
 /// The id of a block: the hash of its header.
 pub type BlockId = Hash;
 
@@ -33,15 +35,6 @@ pub struct Network {
     pub genesis: Hash,
     /// Starts at 0, and is raised each time a development network is reverted to a checkpoint.
     pub branch: u32,
-}
-
-/// The two votes of a round.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
-pub enum VoteKind {
-    /// The first vote: the voter accepts the proposal.
-    Prevote,
-    /// The second vote: the voter has seen prevotes for the proposal from more than two thirds of the power.
-    Precommit,
 }
 
 /// A signed vote. `value` is a block, or `None` for *nil*.

@@ -5,8 +5,8 @@
 //! block and *prevote* for it if their result matches the header. If the block gets more than two thirds of the
 //! prevotes, the authorities lock on the block and send a *precommit*. More than two thirds of the precommits decide
 //! the block. A decision is final, so there are no forks. If the proposer is silent or messages are late, the
-//! authorities vote *nil* after a timeout, and the next round has another proposer. [`tendermint`] implements this
-//! algorithm, following the Tendermint paper clause by clause.
+//! authorities vote *nil* after a timeout, and the next round has another proposer. [`taonet_tendermint`] implements
+//! this algorithm, following the Tendermint paper clause by clause.
 //!
 //! **Synchronization.** Gossip never retransmits a lost message. Peers therefore report their progress to each other,
 //! and send whatever the other side lacks. They send either the proposal and the votes of the current height, or the

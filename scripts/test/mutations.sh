@@ -11,11 +11,11 @@ cd "$(dirname "$0")/../.."
 here=$PWD
 copy=${TMPDIR:-/tmp}/taonet-mutations
 only=${1:-}
-rules=consensus/src/tendermint/rules.rs
+rules=consensus/tendermint/src/rules.rs
 rejoin=consensus/src/replica/rejoin.rs
 signing=consensus/src/replica/signing.rs
 surroundings=consensus/src/replica/surroundings.rs
-joining=consensus/src/tendermint/joining.rs
+joining=consensus/tendermint/src/joining.rs
 wal=consensus/src/replica/wal.rs
 
 mutations() {
@@ -27,7 +27,7 @@ a damaged log is read%consensus/src/store.rs%WalEntry::Vote(vote) => vote.height
 wiped nodes vote at once%$wal%!self.chain.is_new() \&\& %
 ignore the lock (L23)%$rules%self.locked.is_none_or(|lock| lock.value == Some(value));%true;
 never lock (L38)%$rules%self.locked = Some(Lock { round: self.round, value: Some(value) });%
-quorum is a bare majority%chain/src/authority.rs%power \* 3 > self.total() \* 2%power * 2 > self.total()
+quorum is a bare majority%consensus/tendermint/src/authorities.rs%power \* 3 > self.total() \* 2%power * 2 > self.total()
 no prevote timer (L34)%$rules%out.push(Output::Schedule { round: self.round, step: Step::Prevote });%
 no precommit timer (L47)%$rules%out.push(Output::Schedule { round: self.round, step: Step::Precommit });%
 no quorum inside a re-proposal%$rules%Some((valid.round, valid.polka.clone()))%Some((valid.round, Vec::new()))
@@ -81,7 +81,7 @@ while IFS='%' read -r name file line instead; do
         missed=$((missed + 1))
         continue
     fi
-    if cargo test -p taonet-consensus --lib --test it -- --include-ignored > "$copy/log" 2>&1 < /dev/null; then
+    if cargo test -p taonet-tendermint -p taonet-consensus --lib --test it -- --include-ignored > "$copy/log" 2>&1 < /dev/null; then
         printf '%-40s %s\n' "$name" 'NOTHING'
         missed=$((missed + 1))
     elif grep -q '^test result: FAILED' "$copy/log"; then

@@ -13,7 +13,7 @@ use crate::{
     interface::{Committed, Outgoing, Timer},
     message::{Message, ProposedBlock},
     store::{Store, WalEntry},
-    tendermint::{Agreement, Input, Output, Step, Validity},
+    tendermint::{self, Agreement, Input, Output, Step, Validity},
     timing::{self, Time},
 };
 use std::{
@@ -146,7 +146,7 @@ impl<S: Store> Replica<S> {
             }
             Output::Decide { value, .. } => self.current.decision = Some(value),
             // An authority has signed two conflicting votes. A later block can punish it.
-            Output::Equivocation(evidence) => self.add_evidence(*evidence),
+            Output::Equivocation(evidence) => self.add_evidence(tendermint::evidence(*evidence)),
         }
 
         None
@@ -258,7 +258,7 @@ impl<S: Store> Replica<S> {
         // peer, or this node has collected the votes itself.
         let received = self.current.certificate.take();
         let is_received = received.is_some();
-        let certificate = received.or_else(|| self.current.agreement.certificate());
+        let certificate = received.or_else(|| tendermint::certificate(&self.current.agreement));
 
         let candidate = self.current.blocks.remove(&value);
         let (Some(Candidate { block, result, .. }), Some(certificate)) = (candidate, certificate) else {

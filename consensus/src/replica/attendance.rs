@@ -30,9 +30,9 @@ impl<S: Store> Replica<S> {
         }
 
         let voters = self.current.agreement.signed().map(|(_, voter)| voter);
-        let signers = decided.certificate.signatures.iter().map(|(signer, _)| signer);
-        for id in voters.chain(signers).chain([&decided.block.header.proposer]) {
-            missed.insert(*id, 0);
+        let signers = decided.certificate.signatures.iter().map(|(signer, _)| *signer);
+        for id in voters.chain(signers).chain([decided.block.header.proposer]) {
+            missed.insert(id, 0);
         }
     }
 

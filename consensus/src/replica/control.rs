@@ -35,7 +35,7 @@ use crate::{
     tendermint::{Input, Step},
     timing::{self, Control, Production, Time},
 };
-use taonet_chain::{AccountId, NetworkKind, Vote, keys::DevKey};
+use taonet_chain::{AccountId, Certificate, NetworkKind, Vote, keys::DevKey};
 
 impl<S: Store> Replica<S> {
     /// The developer's settings.
@@ -155,10 +155,13 @@ impl<S: Store> Replica<S> {
         let value = self.build_block(proposer, timestamp_ms).id();
 
         // Sign the precommits of a quorum, and decide the block as if its certificate had been fetched.
-        self.current.certificate = self.current.agreement.certify(0, value, |id| {
+        let height = self.height();
+        let signatures = self.current.agreement.collect_quorum(|id| {
             let key = keys.iter().find(|key| key.account() == *id)?;
-            Some(Vote::sign_mined(key, &self.config.network, self.height(), value))
+            Some((*id, Vote::sign_mined(key, &self.config.network, height, value)))
         });
+        self.current.certificate =
+            signatures.map(|signatures| Certificate { height, round: 0, value, signatures });
         self.feed(Input::Certified { round: 0, value });
         // This commits the block. While `mining` is set, the commit neither syncs the store nor schedules the next
         // height.
@@ -191,7 +194,7 @@ impl<S: Store> Replica<S> {
         }
 
         let agreement = &self.current.agreement;
-        let has_key = |id: &&AccountId| keys.iter().any(|key| key.account() == **id);
+        let has_key = |id: &AccountId| keys.iter().any(|key| key.account() == *id);
         // An authority with a key of its own may not have heard yet that the network is held. It cannot decide a block
         // without those that mine, so it does not matter if it has begun the height.
         let has_begun = agreement.signed().any(|(_, id)| has_key(&id));
@@ -200,7 +203,7 @@ impl<S: Store> Replica<S> {
             return Err(Error::InProgress);
         }
 
-        let signers = agreement.authorities().iter().map(|authority| &authority.id).filter(has_key);
+        let signers = agreement.authorities().iter().map(|authority| &authority.id).filter(|id| has_key(id));
         let is_quorum = agreement.authorities().is_quorum(agreement.power_of(signers));
         if is_quorum { Ok(()) } else { Err(Error::NoQuorum) }
     }

@@ -19,12 +19,12 @@ use crate::{
     interface::{Acceptance, Misbehavior, Outgoing},
     message::{Message, NodeId, ProposedBlock},
     store::{Store, WalEntry},
-    tendermint::has_consistent_polka,
     timing::{self, Time},
     verified::VerifiedTransaction,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{AuthorityId, InvalidTransaction, Transaction, Vote, VoteKind, hooks};
+use taonet_tendermint::has_consistent_polka;
 
 /// Messages for the next height are kept only up to this round.
 const MAX_EARLY_ROUND: u32 = 1;
@@ -295,14 +295,13 @@ impl<S: Store> Replica<S> {
     fn check_proposal(&self, proposed: &ProposedBlock) -> Result<(), Misbehavior> {
         let proposal = &proposed.proposal;
         let agreement = &self.current.agreement;
-        let power = || agreement.power_of(proposal.polka.iter().map(|vote| &vote.voter));
         let is_valid = |vote: &Vote| agreement.has_vote(vote) || vote.verify(&self.config.network);
 
         if !is_consistent(proposed) {
             Err(Misbehavior::Proposal)
         } else if !proposal.verify(&self.config.network) {
             Err(Misbehavior::Signature)
-        } else if proposal.valid_round.is_some() && !agreement.authorities().is_quorum(power()) {
+        } else if !agreement.is_justified(proposal) {
             Err(Misbehavior::Proposal)
         } else if !proposal.polka.iter().all(is_valid) {
             Err(Misbehavior::Signature)

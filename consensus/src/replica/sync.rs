@@ -14,7 +14,7 @@ use crate::{
     message::{Message, NodeId, ProposedBlock, Status, fit_blocks},
     snapshot::{INTERVAL, LIFE, MAX_SET_CHANGES, Position, SnapshotManifest, fit_chunks},
     store::{Store, is_first},
-    tendermint::{Agreement, Input},
+    tendermint::{self, Agreement, Input},
 };
 use std::{cmp::Ordering, vec};
 use taonet_chain::{
@@ -379,8 +379,11 @@ impl<S: Store> Replica<S> {
         // signatures that were checked, and are of this branch, can be evidence.
         if !is_proven && network == self.config.network {
             let agreement = &self.current.agreement;
-            let evidence: Vec<_> =
-                certificate.votes().filter_map(|vote| agreement.contradiction(&vote)).collect();
+            let evidence: Vec<_> = certificate
+                .votes()
+                .filter_map(|vote| agreement.contradiction(&vote))
+                .map(tendermint::evidence)
+                .collect();
             for evidence in evidence {
                 self.add_evidence(evidence);
             }

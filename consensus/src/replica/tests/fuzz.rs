@@ -11,11 +11,11 @@ use super::*;
 use crate::{
     mempool::{MAX_BYTES, MAX_TRANSACTIONS},
     peers::MAX_PEERS,
-    tendermint::{ROUNDS_AHEAD, ROUNDS_BEHIND},
 };
 use fuzzing::{Random, damaged, fuzz, one_form};
 use std::collections::BTreeSet;
 use taonet_chain::{Proof, ledger::accounts, violations};
+use taonet_tendermint::{ROUNDS_AHEAD, ROUNDS_BEHIND};
 
 /// The replica under attack is authority 0 of four; the attackers hold the keys of all others.
 const AUTHORITIES: u16 = 4;

@@ -111,7 +111,7 @@ fn layout(dir: &Path, lines: &mut Vec<String>) {
 
 fn layout_of(root: &Path) -> BTreeSet<String> {
     let mut lines = Vec::new();
-    for dir in ["subnets/src", "chain/src", "consensus/src", "node/src/store"] {
+    for dir in ["subnets/src", "chain/src", "consensus/src", "consensus/tendermint/src", "node/src/store"] {
         layout(&root.join(dir), &mut lines);
     }
     lines.into_iter().collect()

@@ -3,15 +3,15 @@
 use super::*;
 
 fn observer(me: u8) -> Node {
-    Node { agreement: Agreement::new(None, Hash::ZERO, HEIGHT, set()), me }.given([Input::Start])
+    Node { agreement: Agreement::new(None, GENESIS, HEIGHT, set()), me }.given([Input::Start])
 }
 
 fn join(me: u8, round: u32, locked: Option<u32>) -> Input {
-    Input::Join { me: id(me), round, locked }
+    Input::Join { me, round, locked }
 }
 
 fn abstain(authority: u8, below: u32) -> Input {
-    Input::Abstain { authority: id(authority), below }
+    Input::Abstain { authority, below }
 }
 
 #[test]

@@ -4,24 +4,27 @@
 
 mod joining;
 mod limits;
+pub(crate) mod network;
 
 use super::*;
-use taonet_chain::{AccountId, Signature};
+use network::{Hash, Powers, Proposal, Test, Vote};
+
+type Agreement = crate::Agreement<Test>;
+type Input = crate::Input<Test>;
+type Output = crate::Output<Test>;
 
 const HEIGHT: u64 = 4;
-const A: Hash = Hash([0xA; 32]);
-const B: Hash = Hash([0xB; 32]);
+const GENESIS: Hash = 0;
+const A: Hash = 0xA;
+const B: Hash = 0xB;
+const C: Hash = 0xC;
 
-fn id(index: u8) -> AuthorityId {
-    AccountId([index; 32])
-}
-
-fn set() -> AuthoritySet {
-    AuthoritySet::equal((0..4).map(id))
+fn set() -> Powers {
+    Powers([1; 4])
 }
 
 fn vote(kind: VoteKind, voter: u8, round: u32, value: Option<Hash>) -> Vote {
-    Vote { height: HEIGHT, round, kind, value, voter: id(voter), signature: Signature([0; 64]) }
+    Vote { height: HEIGHT, round, kind, value, voter }
 }
 
 fn prevote(voter: u8, round: u32, value: Option<Hash>) -> Input {
@@ -34,9 +37,8 @@ fn precommit(voter: u8, round: u32, value: Option<Hash>) -> Input {
 
 /// A proposal that claims, but does not prove, an earlier polka.
 fn bare(round: u32, value: Hash, valid_round: Option<u32>) -> Proposal {
-    let proposer = id((round % 4) as u8);
-    let signature = Signature([0; 64]);
-    Proposal { height: HEIGHT, round, value, valid_round, polka: Vec::new(), proposer, signature }
+    let proposer = (round % 4) as u8;
+    Proposal { height: HEIGHT, round, value, valid_round, polka: Vec::new(), proposer }
 }
 
 fn new(round: u32, value: Hash) -> Input {
@@ -77,7 +79,7 @@ struct Node {
 
 impl Node {
     fn new(me: u8) -> Node {
-        Node { agreement: Agreement::new(Some(id(me)), Hash::ZERO, HEIGHT, set()), me }
+        Node { agreement: Agreement::new(Some(me), GENESIS, HEIGHT, set()), me }
     }
 
     fn started(me: u8) -> Node {
@@ -171,7 +173,7 @@ fn l22_prevotes_a_valid_block_and_l26_nil_for_an_invalid_one() {
 #[test]
 fn l22_needs_the_proposer_of_the_round() {
     let mut node = Node::started(3);
-    let stranger = Proposal { proposer: id(1), ..bare(0, A, None) };
+    let stranger = Proposal { proposer: 1, ..bare(0, A, None) };
     assert_eq!(node.when(Input::Proposal(stranger, Validity::Valid)), []);
     let elsewhere = Proposal { height: HEIGHT + 1, ..bare(0, A, None) };
     assert_eq!(node.when(Input::Proposal(elsewhere, Validity::Valid)), []);
@@ -187,8 +189,8 @@ fn l23_a_locked_authority_refuses_another_new_block() {
 fn an_authority_that_joins_late_keeps_the_lock_that_it_may_have_had() {
     // We have lost our log, and may have locked on some block in round 1.
     let joined = || {
-        let observer = Node { agreement: Agreement::new(None, Hash::ZERO, HEIGHT, set()), me: 3 };
-        observer.given([Input::Start, Input::Join { me: id(3), round: 2, locked: Some(1) }])
+        let observer = Node { agreement: Agreement::new(None, GENESIS, HEIGHT, set()), me: 3 };
+        observer.given([Input::Start, Input::Join { me: 3, round: 2, locked: Some(1) }])
     };
 
     assert_eq!(joined().when(new(2, B)), [prevoted(2, None)]);
@@ -289,7 +291,7 @@ fn hidden_lock_is_released_by_the_polka_that_the_proposal_carries() {
         Output::Equivocation(evidence) => Some(evidence.accused()),
         _ => None,
     });
-    assert_eq!(accused, Some((id(0), HEIGHT)), "the double vote is reported");
+    assert_eq!(accused, Some((0, HEIGHT)), "the double vote is reported");
 }
 
 #[test]
@@ -398,9 +400,34 @@ fn l49_the_certificate_has_as_few_precommits_as_make_a_quorum() {
     let all = (0..4).map(|voter| precommit(voter, 0, Some(A)));
     let node = Node::started(3).given(all).given([new(0, A)]);
     let certificate = node.agreement.certificate().expect("it has decided");
-    let signers: Vec<_> = certificate.signatures.iter().map(|(signer, _)| *signer).collect();
-    assert_eq!((certificate.height, certificate.round, certificate.value), (HEIGHT, 0, A));
-    assert_eq!(signers, [id(0), id(1), id(2)]);
+    assert_eq!(certificate, [0, 1, 2].map(|voter| vote(VoteKind::Precommit, voter, 0, Some(A))));
+}
+
+#[test]
+fn l49_a_certificate_must_be_the_precommits_of_a_quorum_in_one_round() {
+    let agreement = Node::new(3).agreement;
+    let good = |voter| vote(VoteKind::Precommit, voter, 5, Some(A));
+    assert!(agreement.is_certificate(A, &[good(0), good(1), good(2)]));
+    assert!(!agreement.is_certificate(B, &[good(0), good(1), good(2)]));
+    assert!(!agreement.is_certificate(A, &[good(0), good(1)]));
+    assert!(!agreement.is_certificate(A, &[]));
+
+    for third in [
+        good(1),
+        good(9),
+        Vote { height: HEIGHT + 1, ..good(2) },
+        Vote { round: 6, ..good(2) },
+        Vote { kind: VoteKind::Prevote, ..good(2) },
+        Vote { value: None, ..good(2) },
+    ] {
+        assert!(!agreement.is_certificate(A, &[good(0), good(1), third]), "{third:?}");
+    }
+}
+
+#[test]
+fn an_authority_proposes_in_proportion_to_its_power() {
+    let proposers = (0..7).map(|round| Powers([1, 3, 2, 1]).proposer(&GENESIS, HEIGHT, round));
+    assert!(proposers.eq([0, 1, 1, 1, 2, 2, 3].map(Some)));
 }
 
 #[test]
@@ -460,8 +487,8 @@ fn l65_no_decision_in_time_starts_the_next_round() {
 
 #[test]
 fn an_observer_follows_without_voting() {
-    for me in [None, Some(id(9))] {
-        let mut agreement = Agreement::new(me, Hash::ZERO, HEIGHT, set());
+    for me in [None, Some(9)] {
+        let mut agreement = Agreement::new(me, GENESIS, HEIGHT, set());
         let mut out = Vec::new();
         let commit = (0..3).flat_map(|voter| [prevote(voter, 0, Some(A)), precommit(voter, 0, Some(A))]);
         for input in [Input::Start, new(0, A), timeout(0, Step::Prevote)].into_iter().chain(commit) {
@@ -488,12 +515,12 @@ fn a_contradiction_is_evidence_once() {
     let mut node = Node::started(3).given([new(0, A), prevote(0, 0, Some(A))]);
     let out = node.when(prevote(0, 0, None));
     let [Output::Equivocation(evidence)] = out.as_slice() else { panic!("{out:?}") };
-    assert_eq!(evidence.accused(), (id(0), HEIGHT));
+    assert_eq!(evidence.accused(), (0, HEIGHT));
     assert_eq!(node.when(prevote(0, 0, Some(B))), []);
     let out = node.when(new(0, B));
     let [Output::Equivocation(evidence)] = out.as_slice() else { panic!("{out:?}") };
-    assert_eq!(evidence.accused(), (id(0), HEIGHT));
-    assert_eq!(node.when(new(0, Hash([0xC; 32]))), [], "a third proposal is ignored");
+    assert_eq!(evidence.accused(), (0, HEIGHT));
+    assert_eq!(node.when(new(0, C)), [], "a third proposal is ignored");
 }
 
 #[test]

@@ -32,7 +32,7 @@ fn a_vote_for_a_forgotten_round_is_neither_wanted_nor_kept() {
 fn beyond_the_window_only_a_vote_for_a_later_round_replaces_that_of_its_voter() {
     let node = in_round(0).given([prevote(0, 100, None), precommit(0, 100, None), prevote(0, 99, None)]);
 
-    assert_eq!(node.agreement.beyond[&id(0)], nil(0, 100));
+    assert_eq!(node.agreement.beyond[&0], nil(0, 100));
     assert_eq!([100, 101].map(|round| node.agreement.wants_vote(&nil(0, round))), [false, true]);
 }
 
@@ -63,7 +63,7 @@ fn a_proposal_is_wanted_from_its_proposer_for_the_kept_rounds_and_the_next_one()
     assert_eq!(wanted, [false, true, true, false]);
 
     assert!(!agreement.wants_proposal(&Proposal { height: HEIGHT + 1, ..bare(20, A, None) }));
-    assert!(!agreement.wants_proposal(&Proposal { proposer: id(1), ..bare(20, A, None) }));
+    assert!(!agreement.wants_proposal(&Proposal { proposer: 1, ..bare(20, A, None) }));
 }
 
 #[test]
@@ -73,7 +73,7 @@ fn a_round_keeps_two_different_proposals() {
 
     let node = node.given([new(0, B)]);
     assert!(node.agreement.blocks().eq([A, B]));
-    assert!(!node.agreement.wants_proposal(&bare(0, Hash::ZERO, None)));
+    assert!(!node.agreement.wants_proposal(&bare(0, C, None)));
 }
 
 #[test]
@@ -81,9 +81,9 @@ fn a_polka_must_be_of_an_earlier_round_and_match_in_height_and_round() {
     let with = |round, vote| Proposal { polka: vec![vote], ..bare(round, A, Some(1)) };
     let fitting = vote(VoteKind::Prevote, 0, 1, Some(A));
 
-    assert!(has_consistent_polka(&with(2, fitting.clone())));
-    assert!(!has_consistent_polka(&with(1, fitting.clone())));
-    assert!(!has_consistent_polka(&with(2, Vote { round: 0, ..fitting.clone() })));
+    assert!(has_consistent_polka(&with(2, fitting)));
+    assert!(!has_consistent_polka(&with(1, fitting)));
+    assert!(!has_consistent_polka(&with(2, Vote { round: 0, ..fitting })));
     assert!(!has_consistent_polka(&with(2, Vote { height: HEIGHT + 1, ..fitting })));
 }
 
@@ -134,10 +134,9 @@ fn l49_the_certificate_has_only_precommits_for_the_block_and_needs_a_quorum() {
     let node = in_round(0).given([new(0, A), precommit(0, 0, None)]);
     let node = node.given((1..4).map(|voter| precommit(voter, 0, Some(A))));
     let certificate = node.agreement.certificate().expect("it has decided");
-    assert!(certificate.signatures.iter().map(|(signer, _)| *signer).eq([1, 2, 3].map(id)));
+    assert!(certificate.iter().map(|vote| vote.voter).eq([1, 2, 3]));
 
-    let two_signatures = |signer: &AuthorityId| (*signer < id(2)).then_some(Signature([0; 64]));
-    assert_eq!(node.agreement.certify(0, A, two_signatures), None);
+    assert_eq!(node.agreement.collect_quorum(|signer| (*signer < 2).then_some(())), None);
 }
 
 #[test]
