@@ -1,8 +1,9 @@
 # make up          install what is missing, build, and start the demo network; ARGS replaces --preset demo
+# make mini        build and start the minimal network of examples/mini; ARGS=--fast makes two blocks a second
 # make test        the main tests; ARGS=WORD runs those with that word in their name
 #                  SUITE=NAME runs another suite instead. docs/contributing/testing.md says what each checks and needs:
 #                    in .ci/run  exhaustive alone widths last-release page python lessons launch unpinned model
-#                                localnet sdk contracts hosts vendored
+#                                localnet sdk contracts hosts vendored exercises
 #                    others      install image cluster arm neuron ethereum compare-sdk
 #                    long ones   scenarios storm storm-operators fuzz soak mutations
 #                  SUITE=lockstep RUNTIME=FILE compares taonet with subtensor's compiled runtime, for SEEDS=0..20
@@ -22,10 +23,14 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 CARGO := cargo
 ARGS ?=
 
-.PHONY: up test bench lint fmt setup debug build wheel image book figures help localnet-files lockstep-runtime
+.PHONY: up mini test bench lint fmt setup debug build wheel image book figures help localnet-files lockstep-runtime
 
 up: debug
 	@$(TARGET)/debug/taonet up $(or $(ARGS),--preset demo)
+
+mini: setup
+	@$(CARGO) build --locked --package taonet-mini --example mini
+	@$(TARGET)/debug/examples/mini --data $(TARGET)/mini up $(ARGS)
 
 test: test-$(or $(SUITE),main)
 bench: bench-$(or $(WHAT),main)

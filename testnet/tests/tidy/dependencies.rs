@@ -5,6 +5,7 @@
 //!    must not depend on any package in [`SHELL_ONLY`], even indirectly.
 //! 2. The simulator depends on none of those packages either, and the test kit on neither RocksDB nor libp2p.
 //! 3. The tests enable the same package features as the program does, so that no package is compiled twice.
+//! 4. The minimal network uses nothing of the full one, and its ledger's tests none of [`SHELL_ONLY`].
 
 use serde_json::Value;
 use std::{
@@ -14,12 +15,12 @@ use std::{
 
 /// Heavy dependencies and sources of randomness, with the crates that may declare them.
 const USERS: [(&str, &[&str]); 19] = [
-    ("libp2p", &["taonet-p2p"]),
-    ("rocksdb", &["taonet-node"]),
-    ("tonic", &["taonet-api", "taonet-node"]),
+    ("libp2p", &["taonet-mini", "taonet-p2p"]),
+    ("rocksdb", &["taonet-mini", "taonet-node"]),
+    ("tonic", &["taonet-api", "taonet-mini", "taonet-node"]),
     ("multiversion", &["taonet-subnets"]),
     ("ndarray", &["taonet-simulator", "taonet-subnets"]),
-    ("ed25519-dalek", &["taonet-chain"]),
+    ("ed25519-dalek", &["taonet-chain", "taonet-mini-ledger"]),
     ("evm", &["taonet-chain"]),
     ("secp256k1", &["taonet-chain"]),
     ("schnorrkel", &["taonet-chain"]),
@@ -30,12 +31,23 @@ const USERS: [(&str, &[&str]); 19] = [
     ("tokio-tungstenite", &["taonet-node"]),
     ("webpki-roots", &["taonet-api"]),
     ("fips203", &["taonet-node"]),
-    ("clap", &["taonet-api", "taonet-neuron", "taonet-node", "taonet-orchestrator", "taonet-testnet"]),
+    (
+        "clap",
+        &[
+            "taonet-api",
+            "taonet-mini",
+            "taonet-mini-ledger",
+            "taonet-neuron",
+            "taonet-node",
+            "taonet-orchestrator",
+            "taonet-testnet",
+        ],
+    ),
     ("getrandom", &["taonet-api", "taonet-neuron", "taonet-node", "taonet-orchestrator", "taonet-testnet"]),
     ("rand", &[]),
 ];
 
-const PURE: [&str; 3] = ["taonet-subnets", "taonet-chain", "taonet-consensus"];
+const PURE: [&str; 4] = ["taonet-subnets", "taonet-tendermint", "taonet-chain", "taonet-consensus"];
 const SHELL_ONLY: [&str; 5] = ["libp2p", "rocksdb", "tonic", "tokio", "clap"];
 
 /// The output of `cargo metadata`. `packages` maps ids to packages. `needs` maps each id to the package's dependencies,
@@ -142,4 +154,19 @@ fn neither_a_neuron_nor_its_tests_compile_a_node() {
 
     assert!(tree.iter().any(|line| line.starts_with("taonet-neuron ")));
     assert!(!tree.iter().any(|line| line.contains("rocksdb") || line.contains("libp2p")), "{tree:#?}");
+}
+
+#[test]
+fn the_minimal_network_uses_only_the_shared_core() {
+    let names = |package| -> BTreeSet<String> {
+        let tree = tree(&["--package", package, "--edges", "normal,build,dev"]);
+        tree.iter().filter_map(|line| line.split(' ').next()).map(str::to_owned).collect()
+    };
+
+    let ours: Vec<_> = names("taonet-mini").into_iter().filter(|name| name.starts_with("taonet")).collect();
+    assert_eq!(ours, ["taonet-mini", "taonet-mini-ledger", "taonet-subnets", "taonet-tendermint"]);
+
+    // The ledger has clap only as a feature, which the node turns on.
+    let ledger = names("taonet-mini-ledger");
+    assert!(SHELL_ONLY.iter().all(|shell| !ledger.contains(*shell)), "{ledger:?}");
 }
