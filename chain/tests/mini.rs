@@ -14,7 +14,6 @@ use taonet_chain::{
     },
     ledger::{accounts, epochs, issuance::issuance, stakes, subnets},
     memory::MemoryChain,
-    params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_mini_ledger::{
     self as mini, Account, Key, Ledger, Role,
@@ -51,8 +50,7 @@ fn params(pairs: &[(&str, &dyn ToString)]) -> ParamTexts {
 
 /// The chain's genesis for the minimal ledger's first state.
 fn genesis_like(state: &mini::State) -> Genesis {
-    let mut genesis =
-        Genesis::dev(DevOptions::default()).with_runtime(Runtime::LATEST).with_revision(Revision::LATEST);
+    let mut genesis = Genesis::dev(DevOptions::default());
 
     genesis.limits.fee_per_cost = Tao::ZERO;
     genesis.params =
