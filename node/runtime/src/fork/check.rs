@@ -33,6 +33,9 @@ use taonet_chain::{
 use taonet_node::substrate::{Progress, Reader};
 use taonet_subnets::fixed::U64F64;
 
+/// The reason for not comparing an item that the source lacks, or has with another type.
+const UNREADABLE: &str = "the source does not store this in a format that taonet supports";
+
 /// The result of a check.
 #[derive(Debug, Default)]
 #[non_exhaustive]

@@ -10,7 +10,7 @@
 //!
 //! Each kind of value gets an `Effect`, by which `causes.rs` selects the notes that can explain a difference in it.
 
-use super::{Check, Compared, Difference, Replay, listed, stakers};
+use super::{Check, Compared, Difference, Replay, UNREADABLE, listed, stakers};
 use crate::fork::{effect::Effect, source::Source};
 use std::{
     cmp::Reverse,
@@ -337,5 +337,3 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
     // The reserves never count as unknown: it is normal for every pool to have had a trade.
     check.compared.push(reserves);
 }
-
-pub(super) const UNREADABLE: &str = "the source does not store this in a format that taonet supports";

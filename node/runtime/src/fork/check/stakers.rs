@@ -2,7 +2,7 @@
 //!
 //! A neuron's dividend does not show who gets it. These amounts also depend on takes, child keys and root's members.
 
-use super::{Check, Compared, Replay, compare::UNREADABLE};
+use super::{Check, Compared, Replay, UNREADABLE};
 use crate::fork::{effect::Effect, source::Source};
 use std::collections::BTreeMap;
 use taonet_chain::{
