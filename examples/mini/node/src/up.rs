@@ -4,9 +4,9 @@
 //! they reach the nodes and each other through sockets.
 
 use crate::{api::Client, api::RETRY_PAUSE, miner, settings::Settings, validator};
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, ensure};
 use libp2p::futures::future::{select_all, try_join_all};
-use std::process::{self, Stdio};
+use std::{os::unix::process::ExitStatusExt, process, process::Stdio};
 use taonet_mini_ledger::{Account, Key, genesis::AUTHORITIES, genesis::MINERS};
 use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
@@ -24,12 +24,10 @@ pub async fn run(settings: &Settings, this_program: impl Fn() -> process::Comman
         nodes.push(start_node(this_program().into(), name, settings)?);
     }
 
-    // Ctrl-C reaches the nodes too. `biased` looks at the branches in order, so their end then counts as no failure.
     let result = tokio::select! {
-        biased;
         _ = interrupt.recv() => Ok(()),
         _ = terminate.recv() => Ok(()),
-        failure = watch(&mut nodes) => failure,
+        ended = watch(&mut nodes) => ended,
         failure = run_roles(settings) => failure,
     };
 
@@ -54,10 +52,15 @@ fn start_node(mut command: Command, name: &str, settings: &Settings) -> Result<C
     command.kill_on_drop(true).spawn().context("cannot start a node")
 }
 
-/// Fails as soon as one of the nodes ends.
+/// Waits until one of the nodes ends.
 async fn watch(nodes: &mut [Child]) -> Result<()> {
     let (status, index, _) = select_all(nodes.iter_mut().map(|node| Box::pin(node.wait()))).await;
-    bail!("the node of {} has ended ({}), so the network was stopped", AUTHORITIES[index], status?)
+    let status = status?;
+
+    // Ctrl-C reaches the nodes too, and one of them may be gone before this process has noticed it.
+    let is_ctrl_c = status.signal() == Some(SignalKind::interrupt().as_raw_value());
+    ensure!(is_ctrl_c, "the node of {} has ended ({status}), so the network was stopped", AUTHORITIES[index]);
+    Ok(())
 }
 
 async fn run_roles(settings: &Settings) -> Result<()> {

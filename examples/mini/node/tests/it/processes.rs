@@ -25,10 +25,11 @@ async fn up_pays_the_best_miner_most_takes_calls_and_stops_at_ctrl_c() {
     assert!(best > second && second > third, "{best} {second} {third}");
 
     // A second terminal.
-    let calls = ["transfer eve 1.5", "register 2 0 --via dave", "add-stake 2 10", "remove-stake 2 1"];
+    let calls = ["transfer eve 1.5", "register 2 0", "add-stake 2 10", "remove-stake 2 1"];
     for call in calls {
         assert!(machine.run(call).contains("done in block"));
     }
+    assert!(machine.run("set-weights 2 0 1 --as owner --via dave").contains("done in block"));
     assert!(machine.fail("set-weights 1 0 1").contains("register first"));
     assert!(machine.run("state").contains("5  student"));
 
