@@ -271,7 +271,8 @@ calls! {
         costs 200 + 400 * reveals.len() as u64, by WEIGHTS, Free, Safe, Weights;
     /// Commits to encrypted weights, which the chain decrypts by itself later. `commit` is a
     /// [`WeightsPayload`](taonet_subnets::yuma::submission::WeightsPayload), encrypted for `round` of the
-    /// [`beacon`](crate::beacon) or in the format of [`drand`]. The cost includes the later decryption.
+    /// [`beacon`](crate::beacon) or in the format of [`drand`]. The cost includes the later decryption, unless
+    /// the bytes are padded. Either way, a block opens only a limited number of commits.
     65 commit_timelocked_weights CommitTimelockedWeights {
         netuid: u16, mechanism: u8, commit: Vec<u8>, round: u64, version: u16
     } costs 700 + commit.len() as u64 / 16 + drand::Ciphertext::read(commit).map_or(0, |_| drand::COST),

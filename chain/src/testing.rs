@@ -1,6 +1,7 @@
 //! Shared test helpers: dev keys, a dev chain, and calls without signatures.
 //!
-//! These networks have the newest runtime and revision, as a new network does. A test of old behavior names its version.
+//! These networks have the newest runtime and revision, as a new network does. A test of old behavior names its
+//! version.
 
 use crate::{
     AccountId, BlockContext, Body, Call, CallError, DevOptions, Event, Genesis, Keypair, Transaction,

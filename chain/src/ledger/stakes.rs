@@ -614,15 +614,16 @@ pub(crate) fn follow_swap(
     true
 }
 
+/// A swap adds its new hotkey only to the list of a staker that uses fewer hotkeys than this.
+pub(crate) const MAX_HOTKEYS_TO_FOLLOW: usize = MAX_HOTKEYS / 4;
+
 /// Whether a swap may add its new hotkey to a staker's list. It has the limits of any call of another account.
 fn has_room_to_follow(state: &dyn StateRead, coldkey: &AccountId, new: &AccountId) -> bool {
-    let most_in_use = MAX_HOTKEYS / 4;
-
     // Only the list counts. A staker that stays behind on root gets shares in the basket of `new` during the swap.
     has_room(state, coldkey, new, MAX_HOTKEYS / 2)
         && (old_rules::keys::limits_other_hotkeys(state)
-            || has_room(state, coldkey, new, most_in_use)
-            || hotkeys_in_use(state, coldkey).len() < most_in_use)
+            || has_room(state, coldkey, new, MAX_HOTKEYS_TO_FOLLOW)
+            || hotkeys_in_use(state, coldkey).len() < MAX_HOTKEYS_TO_FOLLOW)
 }
 
 /// Moves the stakes on a subnet from the hotkey `old` to the hotkey `new`. A stake stays with `old` if the staker's

@@ -355,3 +355,26 @@ fn a_stolen_hotkey_cannot_take_the_slot_on_root_that_its_owner_has_bought() {
     });
     assert_eq!(owners, [Some(hotkey), Some(account(STAKER))]);
 }
+
+#[test]
+fn a_swap_on_one_subnet_pays_for_searching_the_long_list_of_an_auto_staker() {
+    let (hotkey, new_hotkey, staker) = (account("//val-b"), account("//new"), account(STAKER));
+    let swap = Call::SwapHotkey { hotkey, new_hotkey, netuid: Some(1) };
+
+    // What the staker's list adds to the cost of the swap, if it has 127 and 128 hotkeys.
+    let added = old_and_new(|chain| {
+        chain.at(10_000).must(STAKER, Call::SetColdkeyAutoStakeHotkey { netuid: 1, hotkey });
+        let cost = |chain: &Bare| {
+            crate::calls::count_entries(&chain.state, &chain.block, &account(OWNER), &swap, u64::MAX)
+        };
+        let before = cost(chain).expect("a cost");
+
+        [127, 128].map(|length| {
+            for index in stakes::staking_hotkeys(&chain.state, &staker).len()..length {
+                chain.change(|state| stakes::own(state, &AccountId([index as u8; 32]), &staker));
+            }
+            cost(chain).expect("a cost") - before
+        })
+    });
+    assert_eq!(added, [[0, 0], [127 - 16, 128 - 16 + 4 * 128]]);
+}

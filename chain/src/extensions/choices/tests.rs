@@ -1,5 +1,5 @@
-//! Tests of what a subnet can choose: Null consensus, collateral, proof of work, and the consensus of liquid alpha. They
-//! run on subnet 1 of the development network, which `//Alice` owns and governs.
+//! Tests of what a subnet can choose: Null consensus, collateral, proof of work, and the consensus of liquid alpha.
+//! They run on subnet 1 of the development network, which `//Alice` owns and governs.
 
 use crate::{
     calls::tests::{properties::Bare, *},

@@ -53,6 +53,9 @@ const PER_ROOT_LOCK: u64 = 50;
 /// The cost of checking, for one neuron, whether its auto-stake hotkey is the swapped hotkey.
 const PER_NEURON: u64 = 3;
 
+/// The cost of looking up whether a staker still uses a hotkey of its list.
+const PER_LOOKUP: u64 = 4;
+
 /// The cost of reading a pending `set_children` request. A swap reads all requests of a subnet.
 const PER_REQUEST: u64 = 2;
 
@@ -182,10 +185,21 @@ fn count_stakers(
     meter.add(PER_STAKE, stakes::auto_stakers(state, netuid, swap.old));
 
     // A swap on one subnet also reads each staker's list of hotkeys, to add the new hotkey.
-    if swap.netuid.is_some() {
-        let more_hotkeys = |coldkey| stakes::staking_hotkeys(state, &coldkey).into_iter().skip(FEW_HOTKEYS);
-        meter.add(1, stakers().flat_map(more_hotkeys));
+    if swap.netuid.is_none() {
+        return;
     }
+    let list_of = |coldkey| stakes::staking_hotkeys(state, &coldkey);
+    let more_hotkeys = |coldkey| list_of(coldkey).into_iter().skip(FEW_HOTKEYS);
+    meter.add(1, stakers().flat_map(more_hotkeys));
+    if old_rules::keys::limits_other_hotkeys(state) {
+        return;
+    }
+
+    // The same holds for those who auto-stake. In a long list, the swap also looks up which hotkeys are in use.
+    let auto_stakers = || stakes::auto_stakers(state, netuid, swap.old);
+    meter.add(1, auto_stakers().flat_map(more_hotkeys));
+    let lists = stakers().chain(auto_stakers()).map(list_of);
+    meter.add(PER_LOOKUP, lists.filter(|list| list.len() >= stakes::MAX_HOTKEYS_TO_FOLLOW).flatten());
 }
 
 /// Swaps a hotkey of `origin`.

@@ -89,7 +89,7 @@ fn fate(chain: &mut MemoryChain, signer: &str, call: &[u8]) -> String {
     }
 }
 
-/// Settings | signer | call | error | its fate under 425 | under 495 | today. A fate may name another error.
+/// Settings | signer | call | error | its fate under 425 | under 495 | today. A stranger gets another error.
 const CASES: &str = "
     | //val-a | set | | ok | ok | ok
     weights_version_key=7 | //val-a | set | IncorrectWeightVersionKey | failed | failed | refused
@@ -97,8 +97,8 @@ const CASES: &str = "
     min_allowed_weights=2 | //val-a | set | WeightVecLengthIsLow | failed | failed | failed
     | //m2 | set | NeuronNoValidatorPermit | failed | failed | refused
     | //new | set | HotKeyNotRegisteredInSubNet | failed | refused | refused
-    stake_threshold=1 | //new | set | NotEnoughStakeToSetWeights | refused | refused | refused HotKeyNotRegisteredInSubNet
-    stake_threshold=1 | //new | set elsewhere | NotEnoughStakeToSetWeights | refused | refused | refused HotKeyNotRegisteredInSubNet
+    stake_threshold=1 | //new | set | NotEnoughStakeToSetWeights | refused | refused | refused as stranger
+    stake_threshold=1 | //new | set elsewhere | NotEnoughStakeToSetWeights | refused | refused | refused as stranger
     commit_reveal_enabled=1 | //val-a | set | CommitRevealEnabled | failed | refused | refused
     weights_version_key=7 | //val-a | batch | IncorrectWeightVersionKey | reported | reported | refused
     | //val-a | commit | CommitRevealDisabled | failed | failed | refused
@@ -108,7 +108,7 @@ const CASES: &str = "
     | //val-a | axon without a port | InvalidPort | refused | refused | refused
     | //new | evm key | HotKeyNotRegisteredInSubNet | refused | refused | refused
     | //val-a | evm key | UnableToRecoverPublicKey | failed | failed | refused
-    | //new | commitment | AccountNotAllowedCommit | failed | refused HotKeyNotRegisteredInSubNet | refused HotKeyNotRegisteredInSubNet
+    | //new | commitment | AccountNotAllowedCommit | failed | refused as stranger | refused as stranger
     commitment_space=1 | //val-a | commitment | SpaceLimitExceeded | failed | failed | refused
     | //Bob | take | DelegateTakeTooHigh | refused | refused | refused
     weights_version_key=7 | //Eve | proxied set | IncorrectWeightVersionKey | reported | reported | refused
@@ -122,8 +122,10 @@ fn an_extrinsic_is_refused_or_fails_as_on_the_public_network() {
         let cells = Vec::from_iter(row.split('|').map(str::trim));
         let [settings, signer, name, error, of_425, of_495, today] = cells[..] else { panic!("{row}") };
         for (runtime, expected) in Runtime::ALL.iter().zip([of_425, of_495, today]) {
-            let expected =
-                if expected.contains(' ') { expected.into() } else { format!("{expected} {error}") };
+            let expected = match expected {
+                "refused as stranger" => "refused HotKeyNotRegisteredInSubNet".to_owned(),
+                fate => format!("{fate} {error}"),
+            };
             let under = |revision| fate(&mut network(runtime, revision, settings), signer, &encoded(name));
             assert_eq!(under(Revision::LATEST), expected.trim(), "{}: {row}", runtime.number);
             if runtime == Runtime::LATEST {
