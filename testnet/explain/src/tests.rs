@@ -105,6 +105,25 @@ fn run_on(mut chain: MemoryChain, until: u64, mut look: impl FnMut(&Seen)) -> Se
 
 #[test]
 fn every_block_is_explained_to_the_last_unit() {
+    let (mut minted, mut epochs) = (0, 0);
+    let end = run_on(dev_chain(), 60, |seen| {
+        let trace = seen.trace();
+        let explained = emission(&trace, &seen.before).expect("the parts add up");
+        let parts = explained.tao_in + explained.spent + explained.refused + explained.destroyed;
+        assert_eq!(parts, explained.minted);
+
+        minted += explained.minted;
+        epochs += usize::from(epoch(&trace, &seen.before, DEV_NETUID, 0, &Names::dev()).is_ok());
+    });
+    assert_eq!(epochs, 3);
+
+    // Destroyed TAO is burned, and so it stays issued.
+    let supply = |state: &MemoryState| taonet_chain::ledger::issuance::issuance(state).total.units();
+    assert_eq!(supply(&end.chain.state) - supply(&dev_chain().state), minted);
+}
+
+#[test]
+fn under_425_every_block_and_its_automatic_claims_are_explained() {
     let (mut minted, mut epochs, mut claimed) = (0, 0, 0);
     let genesis = chain_of_425().state;
     let end = run_on(chain_of_425(), 60, |seen| {

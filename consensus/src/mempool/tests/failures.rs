@@ -73,9 +73,10 @@ fn a_flood_of_free_failures_fills_neither_the_pool_nor_a_block() {
 }
 
 #[test]
-fn under_495_a_second_commit_within_the_rate_limit_is_refused() {
+fn a_second_commit_within_the_rate_limit_is_refused_except_under_425() {
     for (runtime, limit, second) in [
-        (Runtime::up_to(495), 100u64, Some(Error::Conflict)),
+        (Runtime::LATEST, 100u64, Some(Error::Conflict)),
+        (Runtime::up_to(495), 100, Some(Error::Conflict)),
         (Runtime::up_to(495), 0, None),
         (Runtime::FIRST, 100, None),
     ] {
@@ -197,7 +198,7 @@ fn a_refused_transaction_is_dropped_only_if_it_is_both_free_and_an_extrinsic() {
 
 #[test]
 fn a_commit_conflicts_neither_from_behind_a_gap_nor_with_the_one_that_it_replaces() {
-    let mut genesis = ledger().0.with_runtime(Runtime::up_to(495));
+    let mut genesis = ledger().0;
     genesis.subnets[0].params.insert("commit_reveal_enabled".into(), true.into());
     genesis.subnets[0].params.insert("weights_set_rate_limit".into(), 100u64.into());
     let chain = MemoryChain::new(&genesis).expect("a genesis");

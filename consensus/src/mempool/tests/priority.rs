@@ -15,7 +15,7 @@ fn remark(chain: &MemoryChain, signer: &str, nonce: u64, tip: u64) -> Transactio
 
 #[test]
 fn a_tipped_extrinsic_replaces_another_only_under_425() {
-    for (runtime, expected) in [(Runtime::FIRST, Ok(())), (Runtime::up_to(495), Err(Error::AccountFull))] {
+    for (runtime, expected) in [(Runtime::FIRST, Ok(())), (Runtime::LATEST, Err(Error::AccountFull))] {
         let chain = chain(runtime);
         let mut pool = Mempool::default();
         pool.submit(&chain.state, 1, remark(&chain, "//Alice", 0, 0)).expect("it is valid");
@@ -26,7 +26,7 @@ fn a_tipped_extrinsic_replaces_another_only_under_425() {
 
 #[test]
 fn a_tipped_extrinsic_evicts_another_only_under_425() {
-    for (runtime, expected) in [(Runtime::FIRST, Ok(())), (Runtime::up_to(495), Err(Error::MempoolFull))] {
+    for (runtime, expected) in [(Runtime::FIRST, Ok(())), (Runtime::LATEST, Err(Error::MempoolFull))] {
         let chain = chain(runtime);
         let mut pool = bounded(1, MAX_BYTES);
         pool.submit(&chain.state, 1, remark(&chain, "//Alice", 0, 0)).expect("it is valid");
@@ -37,7 +37,7 @@ fn a_tipped_extrinsic_evicts_another_only_under_425() {
 
 #[test]
 fn a_tipped_extrinsic_overtakes_another_only_under_425_and_always_pays() {
-    for (runtime, order) in [(Runtime::FIRST, [TIP, 0]), (Runtime::up_to(495), [0, TIP])] {
+    for (runtime, order) in [(Runtime::FIRST, [TIP, 0]), (Runtime::LATEST, [0, TIP])] {
         let mut chain = chain(runtime);
         let mut pool = Mempool::default();
         pool.submit(&chain.state, 1, remark(&chain, "//Alice", 0, 0)).expect("it is valid");
@@ -53,9 +53,9 @@ fn a_tipped_extrinsic_overtakes_another_only_under_425_and_always_pays() {
 }
 
 #[test]
-fn a_native_tip_still_counts_under_495() {
-    let genesis = ledger().0.with_runtime(Runtime::up_to(495));
-    let chain = chain(Runtime::up_to(495));
+fn a_native_tip_counts() {
+    let genesis = ledger().0;
+    let chain = chain(Runtime::LATEST);
     let mut pool = Mempool::default();
     pool.submit(&chain.state, 1, remark(&chain, "//Eve", 0, TIP)).expect("it is valid");
     for tip in [0, 1_000] {

@@ -44,8 +44,6 @@ fn call(chain: &mut MemoryChain, signer: &str, call: Call) {
 /// A network with two subnets. Two epochs have run, and the third is due in five blocks.
 fn original() -> MemoryChain {
     let mut genesis = Genesis::dev(DevOptions::default());
-    // The hash of a block decides who claims root dividends, and the blocks of a fork have other hashes.
-    genesis.params.insert("num_root_claims".to_owned(), 0.into());
     genesis.params.insert("pending_childkey_cooldown".to_owned(), 0.into());
     let mut second = genesis.subnets[0].clone();
     (second.netuid, second.tao) = (2, Tao::whole(3_000));

@@ -30,8 +30,12 @@ expr = "wealth('rich') > 1000"
 "#;
 
 fn changing(settings: &[&str]) -> [Variant; 2] {
+    changing_under(Runtime::LATEST, settings)
+}
+
+fn changing_under(runtime: &'static Runtime, settings: &[&str]) -> [Variant; 2] {
     let settings = settings.iter().map(|text| text.parse().expect(text)).collect();
-    [Variant::new(Runtime::FIRST, Vec::new()), Variant::new(Runtime::FIRST, settings)]
+    [Variant::new(runtime, Vec::new()), Variant::new(runtime, settings)]
 }
 
 fn compared(variants: &[Variant; 2]) -> Comparison {
@@ -61,7 +65,7 @@ fn a_change_without_effect_changes_no_unit_and_the_first_run_is_the_scenario() {
 
 #[test]
 fn an_owner_without_a_cut_loses_what_the_neurons_gain_and_the_run_goes_on() {
-    let comparison = compared(&changing(&["dear.owner_cut_enabled=false"]));
+    let comparison = compared(&changing_under(Runtime::FIRST, &["dear.owner_cut_enabled=false"]));
     let [dear, cheap] = &comparison.subnets[..] else { panic!("{comparison:?}") };
     let owner = row(&dear.payments, "Owner");
     assert!(owner.before > 0 && owner.after == 0, "{owner:?}");
@@ -94,7 +98,7 @@ fn both_runs_are_equally_long_whatever_the_tempo() {
 #[test]
 fn a_fork_runs_its_epochs_in_both_variants() {
     let genesis = Genesis::dev(DevOptions::default());
-    let variants = changing(&["subnet_owner_cut=0"]);
+    let variants = changing_under(Runtime::FIRST, &["subnet_owner_cut=0"]);
     let comparison = fork(&genesis, 1, 2, &variants, &mut |_, _| {}).expect("two runs");
     assert_eq!(comparison.blocks, 40);
     assert_eq!(comparison.before, "runtime 425, subnet_owner_cut = 18 %");
@@ -131,15 +135,16 @@ fn a_wrong_setting_is_refused_with_its_reason() {
     for (text, says) in
         [("other.kappa=1.0", "unknown name `other`"), ("emission_bar_rank=1", "425 does not have")]
     {
-        let error =
-            scenario(&checked, &changing(&[text]), &start, &mut |_, _| {}).expect_err(text).to_string();
+        let error = scenario(&checked, &changing_under(Runtime::FIRST, &[text]), &start, &mut |_, _| {})
+            .expect_err(text)
+            .to_string();
         assert!(error.contains(says), "{text}: {error}");
     }
 }
 
 #[test]
 fn the_page_has_every_row_and_no_name_becomes_markup() {
-    let mut comparison = compared(&changing(&["owner_cut_enabled=false"]));
+    let mut comparison = compared(&changing_under(Runtime::FIRST, &["owner_cut_enabled=false"]));
     (comparison.name, comparison.subnets[0].name) = ("<img>".to_owned(), "<img>".to_owned());
     comparison.coldkeys[0].name = "\"><img>".to_owned();
     comparison.about = "<img>`<img>`<img>`<img>".to_owned();
