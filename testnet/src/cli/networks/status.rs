@@ -271,8 +271,7 @@ pub(crate) fn substrate(record: &NetworkRecord) -> Option<&str> {
 fn about_revision(own: Revision, record: &NetworkRecord) -> (String, String) {
     let newest = Revision::LATEST;
     let advice = format!(
-        "revision {newest} fixes some chain rules. To use it, start a new network; in a network file, \
-         set `revision = {newest}`\n"
+        "revision {newest} fixes some chain rules. To use it, start a new network whose file names no older one\n"
     );
     let has_mistakes = record.runtime().is_some_and(|runtime| own.has_known_mistakes(runtime));
     (format!("   revision {own}"), if has_mistakes { legend(advice) } else { String::new() })

@@ -11,7 +11,7 @@ use crate::{
 };
 use taonet_chain::{
     Call, CallError, NetworkKind,
-    ledger::{children::stake_weight, params, subnets::ROOT},
+    ledger::{children::stake_weight, params, stakes, subnets::ROOT},
     state::{Overlay, StateRead},
 };
 use taonet_subnets::amount::{RAO_PER_TAO, Tao};
@@ -68,7 +68,13 @@ impl FailedCall<'_> {
         // Root has no price that could move.
         let amount = Tao::new(rounded_up(if netuid == ROOT { rao } else { with_margin(rao) })?);
         let (hotkey, coldkey) = self.hotkey_and_coldkey();
-        Some(self.send(coldkey, Call::AddStake { hotkey, netuid, amount }))
+        let calls = self.association(hotkey).into_iter().chain([Call::AddStake { hotkey, netuid, amount }]);
+        Some(calls.flat_map(|call| self.send(coldkey, call)).collect())
+    }
+
+    /// The call that must come before any stake to a hotkey that has no owner yet.
+    fn association(&self, hotkey: AccountId) -> Option<Call> {
+        stakes::owner(self.state, &hotkey).is_none().then_some(Call::TryAssociateHotkey { hotkey })
     }
 
     /// The least whole amount of TAO that buys enough stake on a subnet, in RAO. `None` if no amount does.
@@ -80,7 +86,8 @@ impl FailedCall<'_> {
             let mut staked = Overlay::new(state);
             as_sudo(&mut staked, next, &Call::ForceSetBalance { who: coldkey, amount: Tao::whole(tao + 1) });
             let purchase = Call::AddStake { hotkey, netuid, amount: Tao::whole(tao) };
-            execute(&mut staked, next, &coldkey, &purchase).is_ok() && has_enough(&staked)
+            let mut calls = self.association(hotkey).into_iter().chain([purchase]);
+            calls.all(|call| execute(&mut staked, next, &coldkey, &call).is_ok()) && has_enough(&staked)
         };
 
         // The largest amounts fail, so the binary search needs a bound that works.
