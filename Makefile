@@ -44,7 +44,7 @@ bench-%:
 
 # What each suite and each benchmark needs.
 test-main test-exhaustive test-alone test-widths test-last-release: setup-tests
-test-install test-ethereum test-storm-operators test-fuzz test-soak bench-contracts bench-instructions: setup
+test-install test-exercises test-ethereum test-storm-operators test-fuzz test-soak bench-contracts bench-instructions: setup
 test-page test-sdk test-contracts test-hosts test-cluster test-neuron test-vendored test-compare-sdk test-scenarios bench-page: debug
 test-lockstep: lockstep-runtime debug
 test-last-release test-python test-lessons test-launch test-unpinned test-model: wheel

@@ -113,11 +113,14 @@ impl State {
                 // The price buys alpha that nobody gets. So it benefits all who hold the subnet's alpha.
                 subnet.pool.buy(REGISTRATION_PRICE, DEFAULT_BUY_LIMIT, NO_SWAP_FEE)?;
 
+                // `last_update` keeps a neuron active in the epochs. Setting weights renews it.
                 let mut neuron = Neuron { account: signer, port, registered_at: height, ..Neuron::default() };
                 neuron.ballot.last_update = height;
                 subnet.neurons.push(neuron);
             }
 
+            // A pool trades so that the product of its two reserves stays the same. So each alpha costs more than the
+            // one before it.
             Call::AddStake { netuid, amount } => {
                 let subnet = self.subnet_mut(netuid)?;
                 let trade = subnet.pool.buy(amount, DEFAULT_BUY_LIMIT, NO_SWAP_FEE)?;

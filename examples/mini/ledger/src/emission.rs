@@ -9,6 +9,13 @@
 //!
 //! A miner who wants TAO sells its alpha to the pool. That is how the new TAO reaches those who do the work.
 //!
+//! Here is the first block. The prices are 0.3 and 0.2, so the subnets' shares are 60 % and 40 %. The *gate* favours
+//! large shares, and turns these into 70 % and 30 %. So the pools get 0.7 and 0.3 TAO. Each subnet also sets one alpha
+//! aside: 0.18 for its owner, 0.41 for its miners, and at most 0.41 for its validators.
+//!
+//! [`shares`] and `run_economy` are all that you need at first. The functions after them have the finer rules of
+//! Bittensor, without which this ledger would not pay the same amounts as the full network. You can skim them.
+//!
 //! `U64F64` and `U96F32` are fixed-point numbers, with 64 and 32 bits for the fraction. Their methods `add`, `mul` and
 //! `div` round in the same way on every machine, and `convert` turns one type into another.
 
@@ -30,12 +37,14 @@ use taonet_subnets::{
 pub const ROOT_STAKE: Tao = Tao::whole(100_000);
 
 /// In each block, a moving price closes a sixteenth of its gap to the pool's price. On mainnet, it takes weeks to
-/// follow, so that nobody can win a larger share with a brief purchase.
+/// follow, so that nobody can win a larger share with a brief purchase. `halving_blocks` would slow it further while a
+/// subnet is young.
 pub const AVERAGING: Averaging =
     Averaging { alpha: I96F32::from_bits(I96F32::ONE.to_bits() / 16), halving_blocks: 0 };
 
-/// The *gate* moves TAO from subnets with small shares to those with large ones. A subnet whose share is at the *bar*
-/// keeps half of it, and one far above keeps nearly all. With fewer than 32 subnets, the bar is the smallest share.
+/// The *gate* moves TAO from subnets with small shares to those with large ones. A subnet keeps the fraction
+/// `1 / (1 + (bar / share)^3)` of its share: half if it is at the *bar*, and nearly all if it is far above. The bar is
+/// the share with the `rank` 32, or with fewer subnets the smallest. `quantile` would matter only without a rank.
 const GATE: Gate =
     Gate { rank: 32, quantile: U64F64::ONE, exponent: U64F64::from_bits(3 * U64F64::ONE.to_bits()) };
 

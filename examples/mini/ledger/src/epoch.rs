@@ -3,11 +3,15 @@
 //! The chain cannot see the miners' work. It only has the validators' *weights*, and a validator may lie. *Yuma
 //! consensus* turns the weights into rewards so that a lie does not pay:
 //!
-//! 1. For each miner, it finds the highest weight that half of the stake supports, and cuts higher weights down to
-//!    that. So a minority cannot reward its friends.
+//! 1. For each miner, it finds the highest weight that half of the active stake supports, and cuts higher weights down
+//!    to that. So a minority cannot reward its friends.
 //! 2. A miner's *incentive* is the sum of its weights, each multiplied by the stake of the validator.
 //! 3. A validator's *bond* to a miner is a moving average of its weight. Its *dividends* grow with its stake, and with
 //!    its bonds to miners that earn. So it pays to find a good miner early.
+//!
+//! A neuron is *active* for 138 blocks after it has registered or set weights. So a validator that goes away loses its
+//! say and its dividends, and those who remain are the majority. If no weights count at all, the validators share the
+//! miners' part too. They then divide everything by stake, and the stored dividends are 0.
 //!
 //! Despite its name, this has nothing to do with how the nodes agree on blocks. To see the matrices, read
 //! `subnets/src/yuma/oracle.rs`, which this file calls.
@@ -49,7 +53,8 @@ impl Subnet {
         let pending = mem::take(&mut self.pending);
         let outcome = self.run_yuma(height, pending.for_epoch());
 
-        // Miners share their part by incentive. If no miner has any, the validators get that part too.
+        // Miners share their part, which Bittensor calls `server`, by incentive. If no miner has any, the validators
+        // get that part too.
         let mut for_miners = outcome.miner_payments(pending.server.units());
         let mined = Alpha::new(for_miners.iter().sum());
         let for_validators = self.validator_payments(&outcome, pending.for_validators(mined));
@@ -78,7 +83,8 @@ impl Subnet {
 
     /// Runs Yuma consensus, and stores each neuron's new bonds, permit, incentive and dividends.
     fn run_yuma(&mut self, height: u64, budget: Alpha) -> yuma::Output {
-        // As in a new subnet of Bittensor, the bonds are those of Yuma 3. Unlike there, weights are public at once.
+        // `yuma3` chooses the newest formula for bonds, which a new subnet of Bittensor has too. Unlike there, weights
+        // are public at once.
         let params =
             yuma::Params { tempo: TEMPO as u16, yuma3: true, commit_reveal: false, ..Default::default() };
         let neurons = self.neurons.iter().map(Neuron::for_yuma).collect();

@@ -16,6 +16,8 @@
 //!
 //! The formulas of the economy are in [`taonet_subnets`], which the full network uses too.
 
+#![deny(clippy::float_arithmetic)]
+
 pub mod block;
 pub mod calls;
 pub mod emission;

@@ -36,7 +36,7 @@ pub enum TransactionError {
     TooLarge,
     #[error("the signature is wrong; sign with the signer's key, and for this network")]
     BadSignature,
-    #[error("the account's next nonce is {0}; sign the call again with that one")]
+    #[error("another call of this account came first, so its next nonce is {0}; send the call again")]
     WrongNonce(u64),
     #[error("the account cannot pay the fee of {FEE} TAO; send it some TAO first")]
     CannotPayFee,

@@ -1,6 +1,6 @@
 //! The command line. clap derives it from these types, and its help from their comments.
 
-use crate::{api::Client, miner, node, settings::Settings, show, up};
+use crate::{api::Client, miner, node, settings::Settings, show, up, validator};
 use anyhow::Result;
 use std::process::{self, ExitCode};
 use taonet_mini_ledger::{Account, Call, Key, genesis};
@@ -11,7 +11,7 @@ use taonet_mini_ledger::{Account, Call, Key, genesis};
 pub struct Cli {
     #[command(subcommand)]
     command: Command,
-    /// Who signs the call, or mines.
+    /// Who signs the call, mines or validates.
     #[arg(long = "as", global = true, value_name = "NAME", default_value = genesis::STUDENT)]
     sign_as: Key,
     /// Whose node to talk to.
@@ -35,6 +35,8 @@ enum Command {
         /// How many of 1,000 square roots it can find.
         skill: u16,
     },
+    /// Run a validator of subnet 1. It needs stake there, as the four authorities have.
+    Validate,
     /// Show the accounts and the subnets.
     State,
     #[command(flatten)]
@@ -44,9 +46,11 @@ enum Command {
 impl Cli {
     /// Carries out the command. `this_program` is how `up` starts the nodes.
     pub fn run(self, this_program: impl Fn() -> process::Command) -> ExitCode {
-        let Err(error) = self.try_run(this_program) else { return ExitCode::SUCCESS };
-        eprintln!("error: {error:#}");
-        ExitCode::FAILURE
+        if let Err(error) = self.try_run(this_program) {
+            eprintln!("error: {error:#}");
+            return ExitCode::FAILURE;
+        }
+        ExitCode::SUCCESS
     }
 
     #[tokio::main(flavor = "current_thread")]
@@ -61,6 +65,7 @@ impl Cli {
                 let port = settings.miner_port(sign_as.account());
                 miner::run(sign_as, client, port, skill).await
             }
+            Command::Validate => validator::run(sign_as, client).await,
             Command::State => show::state(&client.ledger().await?.state),
             Command::Call(call) => show::success(client.send(&sign_as, call).await?),
         }

@@ -1,5 +1,8 @@
 //! What nodes tell each other.
 //!
+//! Most messages serve the vote on the next block. Read the first paragraphs of [`crate::replica::voting`] now: they
+//! explain its *rounds*, *proposals* and *prevotes*.
+//!
 //! A message may come by way of any node, so it does not matter who delivered it. It counts because of the signatures
 //! in it. Each signature also covers a word, so that a vote cannot pass for a proposal, and the hash of the genesis, so
 //! that it is worthless on any other network.

@@ -45,8 +45,9 @@ pub async fn run(key: Key, node: Client, port: u16, skill: u16) -> Result<()> {
         }
         sleep(RETRY_PAUSE).await;
     };
-    ensure!(registered == port, "{me} has registered port {registered}, not {port}; use new --data");
+    ensure!(registered == port, "{me} registered port {registered}, not {port}; mine --as another name");
 
+    eprintln!("{me} mines with the skill {skill}.");
     grpc::serve(validators, Miner { skill: skill.into() }).await
 }
 

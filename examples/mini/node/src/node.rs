@@ -4,7 +4,7 @@
 
 use crate::gossip::{Gossip, MAX_MESSAGE_BYTES};
 use crate::{api::Api, grpc, message::Message, replica::Replica, settings::Settings, show, tcp};
-use anyhow::{Context, Result};
+use anyhow::Result;
 use std::{pin::pin, time::Duration};
 use taonet_mini_ledger::Key;
 use tokio::sync::{broadcast, mpsc, watch};
@@ -22,11 +22,8 @@ pub async fn run(key: Key, settings: &Settings) -> Result<()> {
     let clients = tcp::listen(settings.api_port(me)).await?;
     let mut gossip = Gossip::start(me, settings, MAX_MESSAGE_BYTES).await?;
 
-    let data = settings.data_folder.display();
-    let mut replica = Replica::open(key, &settings.data_folder.join(me.to_string()), settings.block_time())
-        .with_context(|| {
-        format!("cannot use the chain in {data}; to start a new one, delete that folder")
-    })?;
+    let folder = settings.data_folder.join(me.to_string());
+    let mut replica = Replica::open(key, &folder, settings.block_time())?;
 
     let (transactions, mut submitted) = mpsc::channel(MAX_QUEUED);
     let ledger = watch::Sender::new(replica.ledger.clone());

@@ -21,6 +21,9 @@ const MAX_WAITING: usize = 256;
 /// The most old blocks that a replica sends in one tick, however many nodes ask.
 const MAX_BLOCKS_PER_TICK: u64 = 32;
 
+/// What a student is told who has changed a rule, and starts a node with the blocks from before.
+const OTHER_RULES: &str = "other rules made the stored chain; delete the folder of --data to start a new one";
+
 /// One node's copy of the chain.
 pub struct Replica {
     /// The chain up to the last decided block.
@@ -35,7 +38,7 @@ pub struct Replica {
     voting: Voting,
     /// The *mempool*: the transactions that wait for a block. An account has one next nonce, and so one place here.
     mempool: BTreeMap<Account, Transaction>,
-    /// The first block that some other node lacks.
+    /// The block that another node has last asked for.
     wanted: Option<u64>,
     block_time: Duration,
 }
@@ -43,15 +46,18 @@ pub struct Replica {
 impl Replica {
     /// Continues where the replica in `folder` has stopped, or starts at the genesis.
     pub fn open(key: Key, folder: &Path, block_time: Duration) -> Result<Replica> {
-        let store = Store::open(folder)?;
+        let store =
+            Store::open(folder).context("cannot open the chain; does another network use its --data?")?;
 
         let mut ledger = Ledger::new(genesis::state());
         while let Some((block, _)) = store.block(ledger.state.height + 1)? {
-            ledger = ledger.execute(&block).context("other rules made its blocks")?.ledger;
+            ledger = ledger.execute(&block).context(OTHER_RULES)?.ledger;
         }
 
         let voting = Voting::new(&ledger, key.account(), block_time)?;
-        let (outbox, new_blocks, mempool) = Default::default();
+        let outbox = Vec::new();
+        let new_blocks = Vec::new();
+        let mempool = BTreeMap::new();
         let mut replica =
             Replica { ledger, outbox, new_blocks, key, store, voting, mempool, wanted: None, block_time };
         replica.resume_voting()?;

@@ -73,7 +73,6 @@ async fn run_roles(settings: &Settings) -> Result<()> {
 
     let mut miners = Vec::new();
     for (name, skill) in MINERS.into_iter().zip(SKILLS) {
-        eprintln!("The miner {name} has the skill {skill}.");
         let port = settings.miner_port(Account::named(name));
         miners.push(miner::run(Key::named(name), client_of(AUTHORITIES[0])?, port, skill));
     }

@@ -81,6 +81,8 @@ impl Replica {
     }
 
     pub(super) fn hear_proposal(&mut self, signed: SignedProposal, block: Block) -> Result<()> {
+        // The rules want a message that is about this height, is new, and comes from the right authority. A block that
+        // is proposed again is justified if it comes with a quorum of prevotes from an earlier round.
         let agreement = &self.voting.agreement;
         let counts = agreement.wants_proposal(&signed) && agreement.is_justified(&signed);
 

@@ -68,5 +68,5 @@ fn exercise_3_lost_disks_fork_the_chain() {
 
     let charlie = lab.first_block("charlie").expect("Charlie must have a block");
     let dave = lab.first_block("dave").expect("Dave has no block yet; he needs a quorum to decide one");
-    assert_ne!(charlie, dave, "they have the same block, so this is no fork");
+    assert_ne!(charlie, dave, "they have the same block; does the proposer have anything else to propose?");
 }
