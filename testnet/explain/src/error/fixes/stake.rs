@@ -10,7 +10,7 @@ use crate::{
     threshold::weight_to_beat,
 };
 use taonet_chain::{
-    Call, CallError, NetworkKind,
+    AccountId, Call, CallError, NetworkKind,
     ledger::{children::stake_weight, params, stakes, subnets::ROOT},
     state::{Overlay, StateRead},
 };
