@@ -620,9 +620,17 @@ pub(crate) const MAX_HOTKEYS_TO_FOLLOW: usize = MAX_HOTKEYS / 4;
 /// Whether a swap may add its new hotkey to a staker's list. It has the limits of any call of another account.
 fn has_room_to_follow(state: &dyn StateRead, coldkey: &AccountId, new: &AccountId) -> bool {
     // Only the list counts. A staker that stays behind on root gets shares in the basket of `new` during the swap.
-    has_room(state, coldkey, new, MAX_HOTKEYS / 2)
+    if STAKING.contains(state, &(*coldkey, *new)) {
+        return true;
+    }
+
+    // A short list needs no search for the hotkeys in use.
+    let listed = STAKING.iter_from(state, coldkey).take(MAX_HOTKEYS / 2).count();
+    if listed < MAX_HOTKEYS_TO_FOLLOW {
+        return true;
+    }
+    listed < MAX_HOTKEYS / 2
         && (old_rules::keys::limits_other_hotkeys(state)
-            || has_room(state, coldkey, new, MAX_HOTKEYS_TO_FOLLOW)
             || hotkeys_in_use(state, coldkey).len() < MAX_HOTKEYS_TO_FOLLOW)
 }
 
