@@ -438,9 +438,10 @@ mod tests {
         let mut pool = Pool { tao: Tao::new(MIN_RESERVE), ..example(WEIGHT_SCALE / 2) };
         assert_eq!(
             pool.sell(Alpha::new(1), 0, Pricing::new(0)),
-            Err(PoolError::ReservesTooLow),
+            Err(PoolError::InsufficientInputAmount),
             "the payout would be 0"
         );
+        assert_eq!(pool.sell(Alpha::new(1), 0, Pricing::before_608(0)), Err(PoolError::ReservesTooLow));
     }
 
     #[test]

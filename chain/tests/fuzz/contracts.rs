@@ -262,11 +262,14 @@ fn code_is_told_the_whole_rao_that_moved_and_the_time_of_its_block() {
 fn precompiles_cut_no_netuid_and_missing_ones_revert() {
     let mut chain = chain();
     let wide = input("addStake(bytes32,uint256,uint256)", &[account("//val-a").0, word(TAO), word(1 << 16)]);
-    for (number, input) in
-        [(0x805, wide), (0x805, add_stake()[..99].to_vec()), (8, Vec::new()), (0x809, add_stake())]
-    {
+    for (number, input, error) in [
+        (0x805, wide, "InvalidPrecompileCall"),
+        (0x805, add_stake()[..99].to_vec(), "InvalidPrecompileCall"),
+        (8, Vec::new(), "InvalidPrecompileCall"),
+        (0x809, add_stake(), "PrecompileNotModelled"),
+    ] {
         let (_, _, reason, _) = send(&mut chain, message(Some(precompile(number)), input));
-        assert!(reason.starts_with("InvalidPrecompileCall"), "{number}: {reason}");
+        assert!(reason.starts_with(error), "{number}: {reason}");
     }
     let shouts = deploy(&mut chain, &bytes("36 5f 5f 37 36 5f fd"));
     assert_eq!(
@@ -413,7 +416,8 @@ fn lists_of_stakes_pay_for_the_entries_that_a_swap_has_removed() {
     let mut chain = MemoryChain::new(&genesis).expect("it builds");
     let block = BlockContext { number: 100, author: None, parent_hash: Hash::ZERO };
     let mut state = Overlay::new(&chain.state);
-    for index in 5_000..5_500 {
+    // A coldkey can have 256 hotkeys.
+    for index in 5_000..5_256 {
         dispatch(&mut state, &block, &coldkey, &Call::TryAssociateHotkey { hotkey: key(index) })
             .expect("it is new");
     }
@@ -437,7 +441,7 @@ fn lists_of_stakes_pay_for_the_entries_that_a_swap_has_removed() {
         let Execution { result, gas_used, .. } =
             simulate(&state, &Message { gas_limit: 2_000_000, ..message(Some(precompile(0x805)), read) });
         let (units, paid) = (counted.1.get(), (gas_used - 21_000) / GAS_PER_COST);
-        assert!(result.is_ok() && (500..paid).contains(&units), "{result:?}: used {units}, paid {paid}");
+        assert!(result.is_ok() && (256..paid).contains(&units), "{result:?}: used {units}, paid {paid}");
     }
 }
 

@@ -360,9 +360,16 @@ mod tests {
             ("//Alice", Call::LockStake { hotkey: validator, netuid, amount: Alpha::whole(5) }),
             ("//Alice", Call::SetPerpetualLock { netuid, enabled: true }),
             ("//Alice", Call::SetRejectLockedAlpha { enabled: false }),
-            ("//Eve", Call::AnnounceColdkeySwap { new_coldkey_hash: hash }),
-            ("//Eve", Call::DisputeColdkeySwap),
         ]
+    }
+
+    /// The calls that begin a coldkey swap under this runtime.
+    fn swap_calls(runtime: &Runtime) -> Vec<(&'static str, Call)> {
+        if runtime == Runtime::LATEST {
+            return vec![("//Eve", Call::AllowColdkeySwapFrom { source_coldkey: Some(account("//Dave")) })];
+        }
+        let announce = Call::AnnounceColdkeySwap { new_coldkey_hash: Hash([7; 32]) };
+        vec![("//Eve", announce), ("//Eve", Call::DisputeColdkeySwap)]
     }
 
     /// Makes a call in a block of its own.
@@ -381,13 +388,21 @@ mod tests {
         (block.transactions, Results { receipts: outcome.receipts, events: outcome.events })
     }
 
-    /// Calls `test` with the state of a development network after some blocks. The call in the last block fails.
+    /// Calls `test` with the state of a development network after some blocks, under each runtime. The call in the last
+    /// block fails.
     fn with_state(test: impl Fn(&BlockState<'_>)) {
-        let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("a genesis");
+        for runtime in Runtime::ALL {
+            with_state_under(runtime, &test);
+        }
+    }
+
+    fn with_state_under(runtime: &Runtime, test: impl Fn(&BlockState<'_>)) {
+        let genesis = Genesis::dev(DevOptions::default()).with_runtime(runtime);
+        let mut chain = MemoryChain::new(&genesis).expect("a genesis");
         for _ in 0..45 {
             chain.produce(Vec::new());
         }
-        for (signer, call) in calls() {
+        for (signer, call) in calls().into_iter().chain(swap_calls(runtime)) {
             let name = call.name();
             let (_, results) = make(&mut chain, signer, call);
             assert_eq!(results.receipts.first().map(|receipt| receipt.result), Some(Ok(())), "{name}");
@@ -457,7 +472,7 @@ mod tests {
     #[test]
     fn every_item_answers_for_a_key_without_a_value() {
         with_state(|at| {
-            for (prefix, item) in items_in(Edition::Short) {
+            for (prefix, item) in items_in(Edition::of(at.state)) {
                 let parts = item.parts.iter().flat_map(|part| part.hashed(&vec![0xFF; part.bytes.max(1)]));
                 let key: Vec<u8> = prefix.iter().copied().chain(parts).collect();
                 let is_listed = keys(at, &key, None, 1) == [key.clone()];

@@ -330,7 +330,7 @@ fn a_winner_without_a_slot_gets_one() {
     let events = change_owner(&mut state, NETUID, Alpha::new(5_000_000), year).expect("a new owner");
     let uid = neurons::uid(&state, NETUID, &hotkey).expect("a slot");
     assert_eq!(events.first(), Some(&Event::NeuronRegistered { netuid: NETUID, uid, hotkey }));
-    assert_eq!(events.len(), 2);
+    assert!(matches!(events[1..], [Event::SubnetOwnerHotkeySet { .. }, Event::SubnetOwnerChanged { .. }]));
 }
 
 /// Shares a dividend of 4,000 that `//child` earned. `//child` belongs to `owner` and has a stake of 1,000. `//parent`

@@ -4,7 +4,7 @@ use super::*;
 use taonet_chain::{
     CallError, Extrinsic,
     extrinsic::{
-        SPEC_VERSION, TRANSACTION_VERSION,
+        Edition, TRANSACTION_VERSION,
         codec::{Compact, Encode},
     },
     params::{ParamId, runtimes::Runtime},
@@ -12,6 +12,15 @@ use taonet_chain::{
 
 fn chain() -> MemoryChain {
     MemoryChain::new(&ledger().0).expect("a preset")
+}
+
+/// Runtime 608 refuses a stranger's weights, and a hotkey's second ones, before they can fail in a block.
+fn genesis_of_425() -> Genesis {
+    ledger().0.with_runtime(Runtime::FIRST)
+}
+
+fn chain_of_425() -> MemoryChain {
+    MemoryChain::new(&genesis_of_425()).expect("a preset")
 }
 
 /// `set_weights` on subnet 1 for one UID, as the public network's tools sign it.
@@ -31,11 +40,14 @@ pub(super) fn tipped_extrinsic(
     call: impl Encode,
 ) -> Transaction {
     let (key, genesis) = (Keypair::from_uri(signer).expect("a URI"), chain.genesis());
-    let extensions = (0u8, Compact(nonce), Compact(tip));
-    let signed = (&call, extensions, SPEC_VERSION, TRANSACTION_VERSION, genesis, genesis).encode();
+    let spec_version = Edition::of(&chain.state).spec_version();
+    // The last extension turns `CheckMetadataHash` off, and so no hash is signed.
+    let extensions = (0u8, Compact(nonce), Compact(tip), 0u8);
+    let signed =
+        (&call, extensions, spec_version, TRANSACTION_VERSION, genesis, genesis, None::<()>).encode();
     let bytes =
         ([0x84u8, 0], key.account(), 0u8, key.sign_raw(&signed).0, extensions, &call).encode().encode();
-    let extrinsic = Extrinsic { genesis, spec_version: SPEC_VERSION, birth: 0, birth_hash: genesis, bytes };
+    let extrinsic = Extrinsic { genesis, spec_version, birth: 0, birth_hash: genesis, bytes };
     Transaction::from_extrinsic(extrinsic).expect("a call")
 }
 
@@ -55,8 +67,8 @@ fn causes(pool: &mut Mempool) -> Vec<Cause> {
 }
 
 #[test]
-fn a_flood_of_free_failures_fills_neither_the_pool_nor_a_block() {
-    let (mut chain, mut pool) = (chain(), Mempool::default());
+fn under_425_a_flood_of_free_failures_fills_neither_the_pool_nor_a_block() {
+    let (mut chain, mut pool) = (chain_of_425(), Mempool::default());
     let mut insert =
         |signer: &str, nonce, uid| pool.submit(&chain.state, 1, weights(&chain, signer, nonce, uid));
     for stranger in 0..MAX_FAILING + 50 {
@@ -101,8 +113,8 @@ fn a_second_commit_within_the_rate_limit_is_refused_except_under_425() {
 }
 
 #[test]
-fn the_failures_of_one_signer_wait_for_later_blocks() {
-    let (mut chain, mut pool) = (chain(), Mempool::default());
+fn under_425_the_failures_of_one_signer_wait_for_later_blocks() {
+    let (mut chain, mut pool) = (chain_of_425(), Mempool::default());
     for nonce in 0..10 {
         pool.submit(&chain.state, 1, weights(&chain, "//val-a", nonce, 200)).expect("the pool accepts it");
     }
@@ -110,13 +122,31 @@ fn the_failures_of_one_signer_wait_for_later_blocks() {
 }
 
 #[test]
-fn failures_that_the_pool_has_not_counted_cannot_wait() {
-    let (mut chain, mut pool) = (chain(), Mempool::default());
+fn under_425_failures_that_the_pool_has_not_counted_cannot_wait() {
+    let (mut chain, mut pool) = (chain_of_425(), Mempool::default());
     for (nonce, uid) in (0..).zip([3, 200, 200, 200, 200, 200]) {
         pool.submit(&chain.state, 1, weights(&chain, "//val-a", nonce, uid)).expect("the pool accepts it");
     }
     assert_eq!(mine(&mut chain, &mut pool), (1, 4));
     assert_eq!(causes(&mut pool), [Cause::LeftOut]);
+}
+
+#[test]
+fn weights_for_a_missing_uid_fail_in_a_block_and_a_strangers_are_refused() {
+    let (mut chain, mut pool) = (chain(), Mempool::default());
+    let refusal = pool.submit(&chain.state, 1, weights(&chain, "//new", 0, 3)).err();
+    assert_eq!(
+        refusal,
+        Some(Error::Invalid(InvalidTransaction::Call(CallError::HotKeyNotRegisteredInSubNet)))
+    );
+
+    let failing = weights(&chain, "//val-a", 0, 200);
+    let signer = failing.body.signer;
+    pool.submit(&chain.state, 1, failing).expect("the pool accepts it");
+    assert!(pool.get(&signer, 0).is_some_and(|entry| !entry.is_protected));
+
+    pool.submit(&chain.state, 1, weights(&chain, "//val-b", 0, 3)).expect("it is valid");
+    assert_eq!(mine(&mut chain, &mut pool), (1, 1));
 }
 
 #[test]
@@ -164,8 +194,8 @@ fn a_node_that_never_proposes_drops_a_free_call_that_has_become_invalid() {
 }
 
 #[test]
-fn a_free_call_that_will_fail_is_not_protected_and_only_free_calls_count_as_behind_it() {
-    let chain = chain();
+fn under_425_a_free_call_that_will_fail_is_not_protected_and_only_free_calls_count_behind_it() {
+    let chain = chain_of_425();
     let mut pool = Mempool::default();
     let failing = weights(&chain, "//val-a", 0, 200);
     let signer = failing.body.signer;
@@ -173,7 +203,7 @@ fn a_free_call_that_will_fail_is_not_protected_and_only_free_calls_count_as_behi
     assert!(pool.get(&signer, 0).is_some_and(|entry| !entry.is_protected));
 
     pool.submit(&chain.state, 1, weights(&chain, "//Alice", 0, 3)).expect("the pool accepts it");
-    pool.submit(&chain.state, 1, transfer(&ledger().0, 0, 1, 0)).expect("it is valid");
+    pool.submit(&chain.state, 1, transfer(&genesis_of_425(), 0, 1, 0)).expect("it is valid");
     assert_eq!(pool.failing.len(), 2);
 }
 

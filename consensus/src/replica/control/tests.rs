@@ -153,14 +153,16 @@ fn an_extrinsic_for_an_invented_head_does_not_enter_the_mempool() {
     solo.pass(1);
     let (alice, genesis, head) = (key("//Alice"), solo.genesis.hash(), solo.replica.chain.head.id);
     for (birth, birth_hash, waiting) in [(1, genesis, 0), (2, genesis, 0), (1, head, 1)] {
-        // An empty remark with an era of 64 blocks.
-        let (call, extensions, versions) = ([0; 3], [birth << 4 | 5, 0, 0, 0], [1, 0, 0, 0, 1, 0, 0, 0]);
-        let signed = [&call[..], &extensions, &versions, &genesis.0, &birth_hash.0].concat();
+        // An empty remark with an era of 64 blocks, and without a hash of the metadata.
+        let (call, extensions) = ([0; 3], [birth << 4 | 5, 0, 0, 0, 0]);
+        let spec_version = taonet_chain::extrinsic::Edition::Runtime608.spec_version();
+        let versions = [spec_version.to_le_bytes(), 1u32.to_le_bytes()].concat();
+        let signed = [&call[..], &extensions, &versions, &genesis.0, &birth_hash.0, &[0]].concat();
         let signature = alice.sign_raw(&signed).0;
         let bytes =
-            [&[169, 1, 0x84, 0][..], &alice.account().0, &[0], &signature, &extensions, &call].concat();
+            [&[173, 1, 0x84, 0][..], &alice.account().0, &[0], &signature, &extensions, &call].concat();
         let extrinsic =
-            taonet_chain::Extrinsic { genesis, spec_version: 1, birth: birth.into(), birth_hash, bytes };
+            taonet_chain::Extrinsic { genesis, spec_version, birth: birth.into(), birth_hash, bytes };
         solo.step(Incoming::Submitted(Transaction::from_extrinsic(extrinsic).expect("a remark")));
         assert_eq!(solo.replica.mempool().len(), waiting, "{birth}");
     }

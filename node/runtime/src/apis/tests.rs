@@ -7,12 +7,14 @@ use taonet_chain::{
     AccountId, Body, Call, DevOptions, Genesis, Keypair, Transaction,
     call::Field,
     extrinsic::{
+        Edition,
         codec::{Compact, Decode, Encode},
         scale_info::{PortableRegistry, Registry, TypeDef, TypeDefPrimitive, meta_type},
         types::{MultiAddress, MultiSignature},
     },
     ledger::{collateral, params},
     memory::MemoryChain,
+    params::runtimes::Runtime,
     query,
 };
 use taonet_subnets::{
@@ -26,7 +28,12 @@ fn key(uri: &str) -> Keypair {
 
 /// A dev chain after two epochs, with the weights of two validators.
 fn chain() -> MemoryChain {
-    let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds");
+    chain_under(Runtime::LATEST)
+}
+
+fn chain_under(runtime: &Runtime) -> MemoryChain {
+    let genesis = Genesis::dev(DevOptions::default()).with_runtime(runtime);
+    let mut chain = MemoryChain::new(&genesis).expect("the preset builds");
     let genesis = chain.genesis();
     let signed = |signer: &str, call| {
         let (signer, tip) = (key(signer), Tao::ZERO);
@@ -120,22 +127,26 @@ fn read(types: &PortableRegistry, ty: u32, input: &mut &[u8]) {
 
 #[test]
 fn every_method_answers_in_the_type_that_the_metadata_names() {
-    let chain = chain();
+    for runtime in Runtime::ALL {
+        check_types_of_answers(&chain_under(runtime));
+    }
+}
+
+fn check_types_of_answers(chain: &MemoryChain) {
     let mut registry = Registry::new();
-    let methods: Vec<(String, RuntimeApiMethodMetadata, u32)> =
-        runtime_apis(taonet_chain::extrinsic::Edition::Short)
-            .into_iter()
-            .flat_map(|api| {
-                api.methods.into_iter().map(move |method| (format!("{}_{}", api.name, method.name), method))
-            })
-            .map(|(name, method)| {
-                let output = registry.register_type(&method.output).id;
-                (name, method, output)
-            })
-            .collect();
+    let methods: Vec<(String, RuntimeApiMethodMetadata, u32)> = runtime_apis(Edition::of(&chain.state))
+        .into_iter()
+        .flat_map(|api| {
+            api.methods.into_iter().map(move |method| (format!("{}_{}", api.name, method.name), method))
+        })
+        .map(|(name, method)| {
+            let output = registry.register_type(&method.output).id;
+            (name, method, output)
+        })
+        .collect();
     let types = PortableRegistry::from(registry);
     assert!(methods.len() > 40);
-    with_state(&chain, |at| {
+    with_state(chain, |at| {
         for (name, method, output) in &methods {
             for netuid in [0, 1, 9] {
                 let arguments = arguments(method, netuid);
@@ -238,7 +249,7 @@ fn wrong_requests_are_errors_that_say_what_to_do() {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
             (seed >> 33) as usize
         };
-        for api in runtime_apis(taonet_chain::extrinsic::Edition::Short) {
+        for api in runtime_apis(Edition::of(&chain.state)) {
             for method in &api.methods {
                 let name = format!("{}_{}", api.name, method.name);
                 for _ in 0..50 {

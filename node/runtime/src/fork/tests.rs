@@ -43,7 +43,11 @@ fn call(chain: &mut MemoryChain, signer: &str, call: Call) {
 
 /// A network with two subnets. Two epochs have run, and the third is due in five blocks.
 fn original() -> MemoryChain {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    original_under(Runtime::LATEST)
+}
+
+fn original_under(runtime: &Runtime) -> MemoryChain {
+    let mut genesis = Genesis::dev(DevOptions::default()).with_runtime(runtime);
     genesis.params.insert("pending_childkey_cooldown".to_owned(), 0.into());
     let mut second = genesis.subnets[0].clone();
     (second.netuid, second.tao) = (2, Tao::whole(3_000));
@@ -71,7 +75,7 @@ fn source_of(edition: Edition) -> Source {
 }
 
 fn source() -> Source {
-    source_of(Edition::Short)
+    source_of(Edition::Runtime608)
 }
 
 /// Forks as a client does. Values that `source` already has are not read again.
@@ -286,7 +290,7 @@ fn a_fork_survives_its_file() {
 
 #[test]
 fn a_file_without_a_runtime_has_the_first() {
-    let text = fork(&original()).to_toml();
+    let text = fork(&original_under(Runtime::FIRST)).to_toml();
     let older = text.replace("\nruntime = \"425\"", "");
     assert_ne!(older, text);
     assert_eq!(Genesis::from_toml(&older).expect("a genesis").runtime(), Runtime::FIRST);
@@ -360,8 +364,8 @@ fn a_false_value_is_refused_or_the_fork_runs_an_epoch() {
 
 #[test]
 fn a_fork_copies_every_parameter_that_has_a_storage_item() {
-    let mut older = source();
-    let mut newest = source_of(Edition::Runtime608);
+    let mut older = source_of(Edition::Short);
+    let mut newest = source();
 
     for param in Param::all().filter(|param| param.storage_item().is_some() && param.min < param.max) {
         let runtime = Runtime::ALL.iter().find(|runtime| runtime.has(param.id)).expect("a runtime has it");
@@ -383,7 +387,7 @@ fn a_fork_notes_what_it_cannot_copy() {
     let mut known = source();
     for (item, key, value) in [
         ("SubnetMovingAlpha", Vec::new(), (-1i128 << 32).encode()),
-        ("RootClaimableThreshold", NETUID.encode(), (-1i128 << 32).encode()),
+        ("RootClaimableThreshold", subnets::ROOT.encode(), (-1i128 << 32).encode()),
         ("SubnetAlphaIn", 2u16.encode(), 0u64.encode()),
         ("SubnetIdentitiesV3", NETUID.encode(), vec![0xffu8].encode().repeat(8)),
     ] {

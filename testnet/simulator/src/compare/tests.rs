@@ -5,7 +5,6 @@ use crate::scenario::{read, run, start};
 use taonet_chain::{DevOptions, Genesis, params::runtimes::Runtime};
 
 const FILE: &str = r#"schema = 1
-runtime = 425
 name = "two-subnets"
 time.until.epochs = 3
 
