@@ -202,7 +202,7 @@ fn a_seed_has_one_digest() {
         assert_eq!(first, second, "seed {seed}");
         first.digest
     });
-    assert_eq!(digests, [0xf868_c146_7961_9077, 0xe547_052b_28c8_3f70], "the digests are now {digests:#x?}");
+    assert_eq!(digests, [0xcafc_c1ab_8b92_f66f, 0x0647_f9b6_201d_3a9b], "the digests are now {digests:#x?}");
 }
 
 /// A valid genesis state, and a broken copy from which one funded account was deleted.
