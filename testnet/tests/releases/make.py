@@ -360,7 +360,7 @@ def keep_project(folder: Path) -> None:
 
 
 def pack(folder):
-    """Packs the files without logs and the shell's variables, and without the paths and the owner that they have here."""
+    """Packs the files without logs, the shell's variables, and the paths and the owner that they have here."""
     Path("reported.json").write_text(json.dumps(reported))
     with tarfile.open(RELEASE / "stored.tar.xz", "w:xz") as archive:
         for file in sorted(Path().rglob("*")):

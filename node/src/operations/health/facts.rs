@@ -6,9 +6,7 @@
 
 use super::key_check::KeyCheck;
 use borsh::{BorshDeserialize, BorshSerialize};
-use taonet_chain::{
-    AccountId, AuthoritySet, Hash, genesis::Timing, ledger::authorities::JailTerm,
-};
+use taonet_chain::{AccountId, AuthoritySet, Hash, genesis::Timing, ledger::authorities::JailTerm};
 use taonet_consensus::Production;
 use taonet_p2p::DialFailure;
 
