@@ -155,8 +155,8 @@ fn errors_of_joining_root() {
                 "this block already has a registration",
                 |state| {
                     subnets::update(state, ROOT, |root| {
-                        (root.registrations.this_block, root.registrations.this_interval) = (1, 3)
-                    })
+                        (root.registrations.this_block, root.registrations.this_interval) = (1, 3);
+                    });
                 },
                 "//nobody",
                 join("//val-a"),
